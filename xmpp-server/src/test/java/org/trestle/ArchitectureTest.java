@@ -1,14 +1,14 @@
 package org.trestle;
 
 import org.junit.jupiter.api.Test;
-import org.trestle.architecture.House;
+import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
     private static final String MUC = "org.trestle.xmpp.feature.muc";
 
     @Test
     void keepsTheHouseRules() {
-        House.of("org.trestle")
+        ArchitectureRules.of("org.trestle")
                 .hasNoCycles()
                 .neverSleeps()
                 .neverBlocks("org.trestle.node..")

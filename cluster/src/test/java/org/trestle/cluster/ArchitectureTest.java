@@ -1,13 +1,13 @@
 package org.trestle.cluster;
 
 import org.junit.jupiter.api.Test;
-import org.trestle.architecture.House;
+import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
 
     @Test
-    void keepsTheHouseRules() {
-        House.of("org.trestle.cluster")
+    void followsTheArchitectureRules() {
+        ArchitectureRules.of("org.trestle.cluster")
                 .hasNoCycles()
                 .neverSleeps()
                 .neverBlocks()

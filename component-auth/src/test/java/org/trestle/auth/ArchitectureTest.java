@@ -1,13 +1,13 @@
 package org.trestle.auth;
 
 import org.junit.jupiter.api.Test;
-import org.trestle.architecture.House;
+import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
 
     @Test
-    void keepsTheHouseRules() {
-        House.of("org.trestle.auth")
+    void followsTheArchitectureRules() {
+        ArchitectureRules.of("org.trestle.auth")
                 .hasNoCycles()
                 .neverSleeps()
                 .neverBlocks()

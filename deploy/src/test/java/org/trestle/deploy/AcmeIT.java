@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class AcmeIT {
     private static final List<String> ADDRESSES = List.of("127.0.0.1", "127.0.0.2", "127.0.0.3");
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
 
     @TempDir
     Path folder;
@@ -34,20 +34,20 @@ final class AcmeIT {
 
     @ParameterizedTest
     @CsvSource({"http-01", "tls-alpn-01"})
-    void clientsOfEveryNodeTrustWhatWasIssuedOnce(String challenge) throws Exception {
+    void allNodesPresentOneIssuedCertificate(String challenge) throws Exception {
         int base = Ports.free(NodeProcess.PORTS + 6, ADDRESSES);
         int web = base + NodeProcess.PORTS;
         int http = web + 1;
         Pebble pebble = closing.add(new Pebble(folder, http + 1));
         TestCluster cluster =
-                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.HEARS_SIGHUP));
+                closing.add(TestCluster.of(base, i -> ADDRESSES.get(i - 1), i -> NodeProcess.RESTORE_SIGHUP));
         NodeProcess asked = cluster.node(3);
         // The other challenge type is directed to a closed port, so it cannot be the one that validates the domain.
         boolean byHttp = challenge.equals("http-01");
         pebble.start(asked.address(), byHttp ? http : 9, byHttp ? 9 : asked.sharedPort());
         for (NodeProcess node : cluster.nodes()) {
             node.java(pebble.trust());
-            node.with("""
+            node.configure("""
                     trestle.listen { web = %d, http = %d }
                     trestle.acme { enabled = true, terms-agreed = true, directory = "%s", challenge = %s }
                     """.formatted(web, http, pebble.directory(), challenge));
@@ -58,7 +58,7 @@ final class AcmeIT {
         SSLContext client = pebble.client();
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> node + " shows what was issued:\n" + cluster.node(1).tail(),
                     () -> isTrusted(client, node, node.clientPort(), TestCluster.DOMAIN));
             assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "browsers get it, too");

@@ -25,7 +25,7 @@ final class AdminSocket {
     private AdminSocket() {}
 
     /** Runs a command. Returns null if no node answers. */
-    static @Nullable Answer ask(Path directory, String input, String... words) {
+    static @Nullable Answer execute(Path directory, String input, String... words) {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
             return converse(channel, input, words);

@@ -10,17 +10,17 @@ final class Await {
     /**
      * A timeout that suffices even on a slow or briefly paused host. It costs nothing when the condition is met sooner.
      */
-    static final Duration SOON = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final long BETWEEN_NANOS = Duration.ofMillis(25).toNanos();
 
     private Await() {}
 
     /** Polls until the result is not null, and returns it. */
-    static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> question) {
+    static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> probe) {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
-            T answer = question.get();
+            T answer = probe.get();
             if (answer != null) {
                 return answer;
             }
@@ -32,9 +32,9 @@ final class Await {
     }
 
     /** Polls until the condition holds, and returns the elapsed milliseconds. */
-    static long untilTrue(Duration limit, Supplier<String> what, Supplier<Boolean> question) {
+    static long untilTrue(Duration limit, Supplier<String> what, Supplier<Boolean> probe) {
         long begun = System.nanoTime();
-        until(limit, what, () -> question.get() ? Boolean.TRUE : null);
+        until(limit, what, () -> probe.get() ? Boolean.TRUE : null);
         return Duration.ofNanos(System.nanoTime() - begun).toMillis();
     }
 }

@@ -25,7 +25,7 @@ final class BackupIT {
     private static final String TRESTLE =
             NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString();
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Path directory;
     private TestCluster cluster;
 
@@ -45,7 +45,7 @@ final class BackupIT {
     }
 
     /** Uses the real console program, because it reads and writes local files. */
-    private static String type(NodeProcess node, String... words) throws IOException, InterruptedException {
+    private static String runProgram(NodeProcess node, String... words) throws IOException, InterruptedException {
         List<String> line = new ArrayList<>(List.of(TRESTLE));
         line.addAll(List.of(words));
         line.addAll(List.of("--node", node.directory().toString()));
@@ -56,12 +56,12 @@ final class BackupIT {
         List<String> line = new ArrayList<>(List.of("backup"));
         line.addAll(List.of(words));
         line.addAll(List.of("--password-file", directory.resolve("passphrase").toString()));
-        return type(node, line.toArray(String[]::new));
+        return runProgram(node, line.toArray(String[]::new));
     }
 
     private String bundle() throws IOException, InterruptedException {
         Path file = directory.resolve("fault.zip");
-        type(cluster.node(3), "support", "bundle", file.toString());
+        runProgram(cluster.node(3), "support", "bundle", file.toString());
         StringBuilder all = new StringBuilder();
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -83,11 +83,11 @@ final class BackupIT {
     }
 
     @Test
-    void bridgesAndPeopleConnectAsBefore() throws Exception {
+    void bridgesAndUsersConnectAfterRestore() throws Exception {
         cluster.addUser("alice", "alice's");
         String secret = cluster.addBridge("cb1");
-        cluster.node(2).type("pki", "selfsigned", "own", "CN:" + TestCluster.DOMAIN);
-        type(cluster.node(2), "xmpp", "certs", "own.key", "own.crt", "--force");
+        cluster.node(2).command("pki", "selfsigned", "own", "CN:" + TestCluster.DOMAIN);
+        runProgram(cluster.node(2), "xmpp", "certs", "own.key", "own.crt", "--force");
         List<Certificate> before = shown(cluster);
         String file = directory.resolve("night.bak").toString();
         assertTrue(backup(cluster.node(3), "snapshot", file).contains("3 nodes, 1 user, 1 call bridge"));
@@ -119,11 +119,11 @@ final class BackupIT {
             String typed = next.get(i).substring("trestle backup ".length()).replace("night.bak", file);
             backup(cluster.node(i + 2), typed.split(" "));
         }
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         assertEquals(before, shown(cluster));
         closing.add(TestComponent.connect(cluster.components(3), "cb1." + TestCluster.DOMAIN, secret));
 
-        cluster.node(2).type("xmpp", "user", "del", "alice@" + TestCluster.DOMAIN);
+        cluster.node(2).command("xmpp", "user", "del", "alice@" + TestCluster.DOMAIN);
         String done = backup(cluster.node(3), "rollback", file, "--force");
         Files.delete(Path.of(done.replaceAll(
                 "(?s).* is in (\\S+), with .*", "$1"))); // The rollback saved the previous state in this file.

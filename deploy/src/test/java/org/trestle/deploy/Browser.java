@@ -66,10 +66,10 @@ final class Browser implements AutoCloseable {
         Process driver = new ProcessBuilder("chromedriver", "--port=0")
                 .redirectErrorStream(true)
                 .start();
-        BufferedReader said =
+        BufferedReader output =
                 new BufferedReader(new InputStreamReader(driver.getInputStream(), StandardCharsets.UTF_8));
-        Browser browser = new Browser(driver, "http://127.0.0.1:" + port(said));
-        Thread reader = new Thread(() -> drain(said), "chromedriver-output");
+        Browser browser = new Browser(driver, "http://127.0.0.1:" + port(output));
+        Thread reader = new Thread(() -> drain(output), "chromedriver-output");
         reader.setDaemon(true);
         reader.start();
         browser.session = browser.newSession(directory.resolve("browser"));
@@ -77,16 +77,16 @@ final class Browser implements AutoCloseable {
     }
 
     /** Discards the driver's output, because a full pipe would block it. */
-    private static void drain(BufferedReader said) {
+    private static void drain(BufferedReader output) {
         try {
-            while (said.readLine() != null) {}
+            while (output.readLine() != null) {}
         } catch (IOException ended) {
             return; // The driver has exited.
         }
     }
 
-    private static String port(BufferedReader said) throws IOException {
-        for (String line = said.readLine(); line != null; line = said.readLine()) {
+    private static String port(BufferedReader output) throws IOException {
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
             Matcher port = PORT.matcher(line);
             if (port.find()) {
                 return port.group(1);

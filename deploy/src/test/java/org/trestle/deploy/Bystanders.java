@@ -23,7 +23,8 @@ final class Bystanders implements AutoCloseable {
 
     Bystanders(TestCluster cluster) throws Exception {
         this.cluster = cluster;
-        cluster.node(1).typeWith(OPERATOR_PASSWORD + "\n", "user", "add", OPERATOR, "admin", "--password-file", "-");
+        cluster.node(1)
+                .commandWithInput(OPERATOR_PASSWORD + "\n", "user", "add", OPERATOR, "admin", "--password-file", "-");
         cluster.addUser(Abuse.OFFLINE_USER, Abuse.OFFLINE_USER);
         for (String user : USERS) {
             cluster.addUser(user, user);
@@ -71,7 +72,7 @@ final class Bystanders implements AutoCloseable {
     /** The operator changes settings through the console and through the HTTPS API. */
     void administer(int turn) throws Exception {
         NodeProcess node = cluster.nodes().get(turn % cluster.nodes().size());
-        node.type("xmpp", "callbridge", "add", "bridge" + turn);
+        node.command("xmpp", "callbridge", "add", "bridge" + turn);
         new WebApi(node, OPERATOR, OPERATOR_PASSWORD)
                 .post("/api/v2/xmpp/callbridge/del", "application/json", "{\"name\":\"bridge" + turn + "\"}");
     }

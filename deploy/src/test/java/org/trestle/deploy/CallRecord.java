@@ -24,7 +24,7 @@ final class CallRecord {
     private record Note(long at, String guest, String what, List<String> words) {}
 
     /** The bytes that a guest received since the previous sample. */
-    record Came(long at, long bytes) {}
+    record MediaSample(long at, long bytes) {}
 
     void killed(NodeProcess node) {
         kills.add(new Kill(node.name(), node.address(), System.currentTimeMillis()));
@@ -97,17 +97,17 @@ final class CallRecord {
         return worst;
     }
 
-    List<Came> came(Kill kill, String guest) {
-        List<Came> came = new ArrayList<>();
+    List<MediaSample> samples(Kill kill, String guest) {
+        List<MediaSample> samples = new ArrayList<>();
         long before = -1;
         for (Note note : since(kill, guest, "media")) {
             long bytes = note.words().stream().mapToLong(Long::parseLong).sum();
             if (before >= 0) {
-                came.add(new Came(note.at(), Math.max(0, bytes - before)));
+                samples.add(new MediaSample(note.at(), Math.max(0, bytes - before)));
             }
             before = bytes;
         }
-        return came;
+        return samples;
     }
 
     /** Returns the guest's events between this kill and the next one. */

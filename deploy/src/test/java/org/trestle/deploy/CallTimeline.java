@@ -2,8 +2,8 @@ package org.trestle.deploy;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.deploy.CallRecord.Came;
 import org.trestle.deploy.CallRecord.Kill;
+import org.trestle.deploy.CallRecord.MediaSample;
 import org.trestle.deploy.bench.Picture;
 
 /**
@@ -54,16 +54,16 @@ record CallTimeline(CallRecord record) {
     private void lane(List<Picture.Shape> shapes, Kill kill, String guest, int top) {
         int bottom = top + LANE;
         shapes.add(words(12, bottom - 4, guest));
-        List<Came> came = record.came(kill, guest);
+        List<MediaSample> came = record.samples(kill, guest);
         long[] sorted = came.stream()
-                .mapToLong(Came::bytes)
+                .mapToLong(MediaSample::bytes)
                 .filter(bytes -> bytes > 0)
                 .sorted()
                 .toArray();
-        long most = sorted.length == 0 ? 1 : 2 * sorted[sorted.length / 2];
-        for (Came each : came) {
+        long max = sorted.length == 0 ? 1 : 2 * sorted[sorted.length / 2];
+        for (MediaSample each : came) {
             long at = each.at() - kill.at();
-            int height = Math.toIntExact(HIGHEST * Math.min(most, each.bytes()) / most);
+            int height = Math.toIntExact(HIGHEST * Math.min(max, each.bytes()) / max);
             if (at > -BEFORE_MILLIS && at <= AFTER_MILLIS && height > 0) {
                 shapes.add(new Picture.Bar(x(at) - BAR, bottom - height, BAR, height, 1));
             }
@@ -78,8 +78,8 @@ record CallTimeline(CallRecord record) {
         }
     }
 
-    private static Picture.Words words(int x, int baseline, String words) {
-        return new Picture.Words(x, baseline, SIZE, false, false, words);
+    private static Picture.Text words(int x, int baseline, String words) {
+        return new Picture.Text(x, baseline, SIZE, false, false, words);
     }
 
     private static int x(long millis) {

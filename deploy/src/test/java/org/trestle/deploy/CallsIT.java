@@ -29,13 +29,13 @@ final class CallsIT {
     Path directory;
 
     @Test
-    void goOnWhenEachNodeDies() throws Exception {
+    void callsSurviveEachNodeFailure() throws Exception {
         PageScript.need();
         CallRecord record = new CallRecord();
         Path noted = directory.resolve("noted");
         try (TestCluster cluster = TestCluster.onLoopback()) {
             if (MEASURED != null) {
-                cluster.nodes().forEach(node -> node.with(USUAL_TIMING));
+                cluster.nodes().forEach(node -> node.configure(USUAL_TIMING));
             }
             cluster.form();
             Map<String, String> secrets = Map.of("cb1." + TestCluster.DOMAIN, cluster.addBridge("cb1"));
@@ -49,9 +49,9 @@ final class CallsIT {
                 cluster.nodes().forEach(node -> words.add(page(node)));
                 assertEquals(
                         List.of("refused", "joined", "seen and heard", "gone on", "left"),
-                        PageScript.run("calls.mjs", Map.of(), deeds(cluster, record), words.toArray(String[]::new)));
+                        PageScript.run("calls.mjs", Map.of(), actions(cluster, record), words.toArray(String[]::new)));
             }
-            cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.SOON);
+            cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.TIMEOUT);
         }
         record.read(noted);
         CallReport report = new CallReport(record);
@@ -66,20 +66,20 @@ final class CallsIT {
         }
     }
 
-    private static Map<String, PageScript.Deed> deeds(TestCluster cluster, CallRecord record) {
-        Map<String, PageScript.Deed> deeds = new HashMap<>();
+    private static Map<String, PageScript.Action> actions(TestCluster cluster, CallRecord record) {
+        Map<String, PageScript.Action> actions = new HashMap<>();
         for (int i = 1; i <= 3; i++) {
             NodeProcess node = cluster.node(i);
-            deeds.put("KILL " + i, () -> {
+            actions.put("KILL " + i, () -> {
                 record.killed(node);
                 node.kill();
             });
-            deeds.put("START " + i, () -> {
+            actions.put("START " + i, () -> {
                 node.start();
-                cluster.awaitWhole();
+                cluster.awaitHealthy();
             });
         }
-        return deeds;
+        return actions;
     }
 
     private static String page(NodeProcess node) {

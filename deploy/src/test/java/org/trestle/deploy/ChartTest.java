@@ -43,8 +43,8 @@ final class ChartTest {
                 new ArrayList<>(List.of(java.toString(), "-cp", HELM + "/*", "src/test/helm/Render.java"));
         command.add(folder.resolve("chart").toString());
         command.addAll(List.of(values));
-        String said = Shell.run(command.toArray(String[]::new));
-        return said.substring(said.indexOf("---\n"));
+        String output = Shell.run(command.toArray(String[]::new));
+        return output.substring(output.indexOf("---\n"));
     }
 
     private static String[] with(String... values) {
@@ -52,26 +52,26 @@ final class ChartTest {
     }
 
     /** Fails if an object has an unknown field, a field of the wrong type, or a missing field. */
-    private void isUnderstood(String rendered) throws Exception {
+    private void assertValid(String rendered) throws Exception {
         Path manifests = Files.writeString(folder.resolve("chart.yaml"), rendered);
         Path types = Files.writeString(folder.resolve("chart.ts"), NpmTool.script("manifests.mjs", manifests.toFile()));
         NpmTool.run("tsc", "--ignoreConfig", "--noEmit", "--strict", "--types", "", types.toString());
     }
 
     @Test
-    void isUnderstoodByKubernetes() throws Exception {
+    void rendersValidObjects() throws Exception {
         String plain = render(LEAST);
-        isUnderstood(plain);
+        assertValid(plain);
         assertTrue(plain.contains("kind: Secret"), plain);
         assertTrue(plain.contains("calls-2.calls-nodes.conferencing.svc"), plain);
 
         String wrong = plain.replace("podManagementPolicy:", "podManagementPolicies:");
-        AssertionError seen = assertThrows(AssertionError.class, () -> isUnderstood(wrong));
+        AssertionError seen = assertThrows(AssertionError.class, () -> assertValid(wrong));
         assertTrue(seen.getMessage().contains("podManagementPolicies"), seen.getMessage());
     }
 
     @Test
-    void hasWhatCanBeAskedFor() throws Exception {
+    void appliesOptionalValues() throws Exception {
         String full = render(with(
                 "nodes=5",
                 "certificate=own",
@@ -79,13 +79,13 @@ final class ChartTest {
                 "service=LoadBalancer",
                 "storage.class=fast",
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
-        isUnderstood(full);
+        assertValid(full);
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
         assertFalse(full.contains("kind: Secret"), "the certificate is there already");
     }
 
     @Test
-    void saysWhatItNeeds() {
+    void reportsMissingRequiredValues() {
         String refusal = assertThrows(IOException.class, this::render).getMessage();
         assertTrue(refusal.matches("(?s).*(which XMPP domain|where was the image).*"), refusal);
     }

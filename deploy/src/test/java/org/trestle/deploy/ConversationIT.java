@@ -40,8 +40,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeVerdict;
 import org.trestle.turn.probe.RelayProbe;
+import org.trestle.turn.probe.RelayProbeResult;
 
 /** Tests users and call bridges on different nodes of a healthy cluster. */
 @TestInstance(Lifecycle.PER_CLASS)
@@ -52,7 +52,7 @@ final class ConversationIT {
     private TestCluster cluster;
     private String secret1 = "";
     private String secret2 = "";
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
 
     @BeforeAll
     @Timeout(400)
@@ -77,7 +77,7 @@ final class ConversationIT {
 
     @ParameterizedTest
     @CsvSource({"1, SCRAM-SHA-1", "2, SCRAM-SHA-1", "3, SCRAM-SHA-1", "2, PLAIN"})
-    void peopleLogInOnEveryNode(int node, String mechanism) throws Exception {
+    void usersLogInOnEveryNode(int node, String mechanism) throws Exception {
         TestClient alice =
                 closing.add(TestClient.login(cluster.node(node), "alice", "alice's password", "r" + node, mechanism));
         assertTrue(alice.connection().isSecureConnection(), "STARTTLS");
@@ -93,14 +93,14 @@ final class ConversationIT {
         TestClient bob = closing.add(TestClient.login(cluster.node(2), "bob", "bob's password", "desk"));
         alice.message(bob.jid(), "over the shared port");
         bob.awaitBody("over the shared port");
-        Relays.Service relay = Relays.of(alice).awaitSecured(node.address(), node.sharedPort());
-        ProbeTarget target =
-                new ProbeTarget(node.name(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Way.TLS);
-        ProbeVerdict verdict = new RelayProbe(relay.login(), new SecureRandom(), 80).run(target, target);
-        assertEquals(ProbeVerdict.Outcome.RELAYED, verdict.outcome(), verdict.words());
-        assertTrue(node.type("turn").contains("Shared port"), () -> node.type("turn"));
+        AdvertisedRelays.Service relay = AdvertisedRelays.of(alice).awaitSecured(node.address(), node.sharedPort());
+        ProbeTarget target = new ProbeTarget(
+                node.name(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Protocol.TLS);
+        RelayProbeResult verdict = new RelayProbe(relay.login(), new SecureRandom(), 80).run(target, target);
+        assertEquals(RelayProbeResult.Outcome.RELAYED, verdict.outcome(), verdict.message());
+        assertTrue(node.command("turn").contains("Shared port"), () -> node.command("turn"));
         if (Programs.has("turnutils_uclient")) {
-            node.typeWith("bench's password\n", "turn", "credentials", "add", "bench", "--password-file", "-");
+            node.commandWithInput("bench's password\n", "turn", "credentials", "add", "bench", "--password-file", "-");
             List<String> command = List.of(
                     "timeout",
                     "-s",
@@ -126,19 +126,19 @@ final class ConversationIT {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertTrue(said.contains("Total lost packets 0 "), said);
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(output.contains("Total lost packets 0 "), output);
         }
     }
 
     @Test
     void aLoginCanBeBoundToTheChannel() throws Exception {
         for (NodeProcess node : cluster.nodes()) {
-            BoundLogin bound = closing.add(BoundLogin.connect(node));
+            ChannelBindingLogin bound = closing.add(ChannelBindingLogin.connect(node));
             String end = bound.login("alice", "alice's password", bound.certificate());
             assertTrue(end.contains("</success>"), end);
         }
-        BoundLogin elsewhere = closing.add(BoundLogin.connect(cluster.node(1)));
+        ChannelBindingLogin elsewhere = closing.add(ChannelBindingLogin.connect(cluster.node(1)));
         String end = elsewhere.login("alice", "alice's password", new byte[] {1, 2, 3});
         assertTrue(end.contains("<not-authorized/>") && end.contains("terminates TLS"), end);
     }
@@ -176,7 +176,8 @@ final class ConversationIT {
     void aPasswordThatIsChangedCountsOnAllNodesAtOnce() throws Exception {
         cluster.addUser("carol", "first");
         closing.add(TestClient.login(cluster.node(3), "carol", "first", "r"));
-        cluster.node(1).typeWith("second\n", "xmpp", "user", "passwd", "carol@trestle.test", "--password-file", "-");
+        cluster.node(1)
+                .commandWithInput("second\n", "xmpp", "user", "passwd", "carol@trestle.test", "--password-file", "-");
         for (NodeProcess node : cluster.nodes()) {
             closing.add(TestClient.login(node, "carol", "second", "r-" + node));
             assertThrows(SASLErrorException.class, () -> TestClient.login(node, "carol", "first", "old"));
@@ -202,7 +203,7 @@ final class ConversationIT {
     }
 
     @Test
-    void grafanaAsksForWhatNodesTell() throws Exception {
+    void grafanaDashboardUsesExportedMetrics() throws Exception {
         NodeProcess node = cluster.node(1);
         HttpResponse<String> metrics = HttpClient.newHttpClient()
                 .send(
@@ -211,7 +212,7 @@ final class ConversationIT {
                                 .version(HttpClient.Version.HTTP_1_1)
                                 .build(),
                         HttpResponse.BodyHandlers.ofString());
-        Set<String> told = metrics.body()
+        Set<String> received = metrics.body()
                 .lines()
                 .filter(line -> !line.startsWith("#"))
                 .map(line -> line.split("[{ ]", 2)[0])
@@ -220,7 +221,7 @@ final class ConversationIT {
                 .matcher(Files.readString(Path.of("grafana/trestle.json")));
         Set<String> missing = asked.results().map(MatchResult::group).collect(Collectors.toCollection(TreeSet::new));
         assertTrue(missing.size() > 10, () -> "the panels ask for " + missing);
-        missing.removeAll(told);
+        missing.removeAll(received);
         assertEquals(Set.of(), missing);
     }
 
@@ -268,7 +269,7 @@ final class ConversationIT {
     }
 
     @Test
-    void bridgesTalkToEachOtherAndToPeopleAndHearNothingElse() throws Exception {
+    void bridgesReceiveOnlyTheirOwnStanzas() throws Exception {
         TestClient alice = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "one"));
         TestComponent cb1 = closing.add(bridge(2, "cb1", secret1));
         TestComponent cb2 = closing.add(bridge(2, "cb2", secret2)); // Both use the same port of the same node.
@@ -287,10 +288,10 @@ final class ConversationIT {
     }
 
     @Test
-    void aBridgeSpeaksForItsOwnDomainOnly() throws Exception {
+    void aBridgeCannotSendFromAnotherDomain() throws Exception {
         TestComponent cb1 = closing.add(bridge(1, "cb1", secret1));
         cb1.send("<message from='cb2.trestle.test' to='" + ALICE + "'><body>forged</body></message>");
-        assertTrue(cb1.awaitEnd(Await.SOON).startsWith("invalid-from"), cb1.awaitEnd(Await.SOON));
+        assertTrue(cb1.awaitEnd(Await.TIMEOUT).startsWith("invalid-from"), cb1.awaitEnd(Await.TIMEOUT));
     }
 
     @Test
@@ -299,7 +300,7 @@ final class ConversationIT {
         TestClient before = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "mobile"));
         TestClient after = closing.add(TestClient.login(cluster.node(2), "alice", "alice's password", "mobile"));
         assertEquals(before.jid(), after.jid());
-        assertTrue(before.awaitEnd(Await.SOON).contains("conflict"), before.awaitEnd(Await.SOON));
+        assertTrue(before.awaitEnd(Await.TIMEOUT).contains("conflict"), before.awaitEnd(Await.TIMEOUT));
         for (int i = 0; i < 50; i++) {
             bob.message(after.jid(), "after the bind " + i);
         }
@@ -334,7 +335,7 @@ final class ConversationIT {
         assertTrue(older.open(), "the older one stands by");
         assertTrue(older.received().isEmpty(), "and receives nothing: " + older.received());
         newer.close();
-        Await.untilTrue(Await.SOON, () -> "delivery moves to the standby", () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "delivery moves to the standby", () -> {
             try {
                 cb2.message("cb4.trestle.test", "m2", "second");
             } catch (IOException lost) {
@@ -351,13 +352,13 @@ final class ConversationIT {
     void aWrongSecretIsRefusedAndTheLogNamesItsOwner() throws Exception {
         IOException refusal = assertThrows(IOException.class, () -> bridge(2, "cb1", secret2));
         assertTrue(String.valueOf(refusal.getMessage()).contains("not-authorized"), refusal.getMessage());
-        String line = cluster.node(2).awaitLogged("is that of cb2", Await.SOON);
+        String line = cluster.node(2).awaitLogged("is that of cb2", Await.TIMEOUT);
         assertTrue(
                 line.matches(".*cb1 presented a secret whose fingerprint [0-9A-F]{2}-[0-9A-F]{2} is that of cb2"
                         + " \\(pasted in the wrong field\\).*"),
                 line);
         assertThrows(IOException.class, () -> bridge(1, "cb1", "nobodys-Secret-7"));
-        cluster.node(1).awaitLogged("cb1 presented a secret that no call bridge has", Await.SOON);
+        cluster.node(1).awaitLogged("cb1 presented a secret that no call bridge has", Await.TIMEOUT);
         for (NodeProcess node : cluster.nodes()) {
             List<String> leaks = node.logged(secret1 + "|" + secret2 + "|nobodys-Secret-7|alice's password");
             assertTrue(leaks.isEmpty(), "no secret in a log: " + leaks);
@@ -365,11 +366,11 @@ final class ConversationIT {
     }
 
     @Test
-    void anyNodeTellsWhoIsConnectedAndWhoWasRefused() throws Exception {
+    void anyNodeListsSessionsAndRefusals() throws Exception {
         TestClient alice = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "listed"));
         closing.add(bridge(2, "cb2", secret2));
-        cluster.node(1).awaitLogged("user=\"" + alice.jid() + "\" logged in$", Await.SOON);
-        String sessions = cluster.node(3).type("xmpp", "sessions");
+        cluster.node(1).awaitLogged("user=\"" + alice.jid() + "\" logged in$", Await.TIMEOUT);
+        String sessions = cluster.node(3).command("xmpp", "sessions");
         String address = "  \\S+  ";
         assertTrue(
                 sessions.lines()
@@ -388,27 +389,27 @@ final class ConversationIT {
                     () -> TestClient.login(cluster.node(2), name, "guessed", "x")
                             .close());
         }
-        cluster.node(2).awaitLogged("user=\"alice@trestle.test\" cause=wrong-password", Await.SOON);
-        cluster.node(2).awaitLogged("user=\"nobody@trestle.test\" cause=no-account", Await.SOON);
-        String refusals = cluster.node(3).type("xmpp", "refusals");
+        cluster.node(2).awaitLogged("user=\"alice@trestle.test\" cause=wrong-password", Await.TIMEOUT);
+        cluster.node(2).awaitLogged("user=\"nobody@trestle.test\" cause=no-account", Await.TIMEOUT);
+        String refusals = cluster.node(3).command("xmpp", "refusals");
         for (String line : List.of(
                 "\"alice@trestle.test\"  \\d+ times?  wrong-password: the password is wrong",
                 "\"nobody@trestle.test\"  \\d+ times?  no-account: there is no such account")) {
-            assertTrue(refusals.lines().anyMatch(said -> said.matches(".*  " + line)), refusals);
+            assertTrue(refusals.lines().anyMatch(output -> output.matches(".*  " + line)), refusals);
         }
     }
 
     @Test
-    void aBridgeThatIsDeletedIsSentAway() throws Exception {
+    void aDeletedBridgeIsDisconnected() throws Exception {
         String secret3 = cluster.addBridge("cb3");
         TestComponent cb3 = closing.add(bridge(1, "cb3", secret3));
-        cluster.node(2).type("xmpp", "callbridge", "del", "cb3");
-        cb3.awaitEnd(Await.SOON);
+        cluster.node(2).command("xmpp", "callbridge", "del", "cb3");
+        cb3.awaitEnd(Await.TIMEOUT);
         assertThrows(IOException.class, () -> bridge(3, "cb3", secret3));
     }
 
     @Test
-    void theConsoleIsAProgramToo() throws Exception {
+    void theConsoleProgramRunsCommands() throws Exception {
         String program = NodeProcess.DISTRIBUTION.resolve("bin/xmpp").toString();
         String directory = cluster.node(1).directory().toString();
         String status = Shell.run(program, "--node", directory, "cluster", "status");

@@ -34,7 +34,7 @@ final class CutOffIT {
     /** Messages handled in the last second before the partition are duplicated if their acknowledgement was lost. */
     private static final int TWICE = 20;
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Namespaces network;
     private TestCluster cluster;
 
@@ -64,7 +64,7 @@ final class CutOffIT {
 
     @Test
     void aCableIsPulled() throws Exception {
-        nothingVanishes((node, cut) -> network.cable(node, !cut));
+        assertNoMessageLost((node, cut) -> network.setLinkUp(node, !cut));
     }
 
     /**
@@ -74,7 +74,7 @@ final class CutOffIT {
     @Test
     void aFirewallRejects() throws Exception {
         int port = cluster.node(1).clusterPort();
-        nothingVanishes((node, cut) -> {
+        assertNoMessageLost((node, cut) -> {
             if (cut) {
                 network.reject(node, port);
             } else {
@@ -83,7 +83,7 @@ final class CutOffIT {
         });
     }
 
-    private void nothingVanishes(Cut cut) throws Exception {
+    private void assertNoMessageLost(Cut cut) throws Exception {
         NodeProcess cutOff = cluster.follower();
         int number = cluster.nodes().indexOf(cutOff) + 1;
         List<NodeProcess> others =
@@ -122,13 +122,13 @@ final class CutOffIT {
                 assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
             }
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> cutOff + " is lost: " + cluster.status(others.get(0)),
                     () -> cluster.status(others.get(0)).contains("2 of 3 up"));
             Set<String> taken = bob.acknowledged();
             bob.cut();
             cut.apply(number, false);
-            cluster.awaitWhole();
+            cluster.awaitHealthy();
             try (TestClient later = TestClient.login(others.get(1), "bob", "bob's password", "phone")) {
                 awaitEach("from alice, delivered, stored or returned", sent, bob, later, alice);
                 awaitEach("from bob, taken by " + cutOff + " and delivered", taken, alice);
@@ -149,7 +149,7 @@ final class CutOffIT {
         ids.forEach(wanted::add);
         List<String> found = new ArrayList<>();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "all " + wanted.size() + " messages " + what + "; missing: "
                         + wanted.stream().filter(id -> !found.contains(id)).toList(),
                 () -> {

@@ -33,7 +33,7 @@ final class DescriptorsIT {
     /** The connections per source address, which must stay below the limit on unauthenticated connections. */
     private static final int FROM_ONE_ADDRESS = 80;
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Path directory;
     private NodeProcess node;
 
@@ -45,9 +45,9 @@ final class DescriptorsIT {
         node = new NodeProcess(directory.resolve("n1"), "node1", "127.0.0.1", base, limited);
         node.start();
         node.awaitConsole();
-        node.type("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", TestCluster.DOMAIN);
         for (String name : List.of("alice", "bob", "carol")) {
-            node.typeWith(
+            node.commandWithInput(
                     name + "'s\n", "xmpp", "user", "add", name + "@" + TestCluster.DOMAIN, "--password-file", "-");
         }
     }
@@ -60,7 +60,7 @@ final class DescriptorsIT {
     }
 
     @Test
-    void whoeverIsConnectedIsServedWhenNothingMoreCanBeOpened() throws Exception {
+    void connectedClientsAreServedWhenDescriptorsRunOut() throws Exception {
         TestClient alice = closing.add(TestClient.login(node, "alice", "alice's", "a"));
         TestClient bob = closing.add(TestClient.login(node, "bob", "bob's", "b"));
         exchange(alice, bob, "before");
@@ -72,12 +72,14 @@ final class DescriptorsIT {
             socket.bind(new InetSocketAddress("127.0.1." + (1 + i / FROM_ONE_ADDRESS), 0));
             socket.connect(new InetSocketAddress(node.address(), node.clientPort()));
         }
-        node.awaitLogged(EXHAUSTED.formatted(node.clientPort()), Await.SOON);
+        node.awaitLogged(EXHAUSTED.formatted(node.clientPort()), Await.TIMEOUT);
 
         exchange(alice, bob, "while nothing can be opened");
-        String told = node.ask("xmpp", "doctor").text();
-        assertTrue(told.startsWith("FAILURE: this node has ") && told.contains(" file descriptors in use"), told);
-        awaitRest();
+        String received = node.tryCommand("xmpp", "doctor").text();
+        assertTrue(
+                received.startsWith("FAILURE: this node has ") && received.contains(" file descriptors in use"),
+                received);
+        awaitIdleCpu();
         assertTrue(node.alive());
 
         for (Socket socket : silent) {
@@ -85,12 +87,14 @@ final class DescriptorsIT {
         }
         TestClient carol = closing.add(TestClient.login(node, "carol", "carol's", "c"));
         exchange(carol, bob, "afterwards");
-        node.awaitLogged(TAKEN_AGAIN.formatted(node.clientPort()), Await.SOON);
+        node.awaitLogged(TAKEN_AGAIN.formatted(node.clientPort()), Await.TIMEOUT);
         exchange(alice, bob, "still");
         // On a slow host the idle connections have timed out by now, and each newly accepted one can exhaust the
         // descriptors again.
         Await.untilTrue(
-                Await.SOON, () -> "each time is over:\n" + node.tail(), () -> logged(EXHAUSTED) == logged(TAKEN_AGAIN));
+                Await.TIMEOUT,
+                () -> "each time is over:\n" + node.tail(),
+                () -> logged(EXHAUSTED) == logged(TAKEN_AGAIN));
         assertTrue(logged(EXHAUSTED) <= 2 * BEYOND, () -> "said once each time:\n" + node.tail());
     }
 
@@ -112,9 +116,9 @@ final class DescriptorsIT {
     }
 
     /** Waits for a second in which the node uses less than half a core. A spinning node never has one. */
-    private void awaitRest() {
+    private void awaitIdleCpu() {
         long[] last = {System.nanoTime(), cpu().toNanos()};
-        Await.untilTrue(Await.SOON, () -> "a second in which " + node.name() + " is quiet", () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "a second in which " + node.name() + " is quiet", () -> {
             long passed = System.nanoTime() - last[0];
             if (passed < Duration.ofSeconds(1).toNanos()) {
                 return false;

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 final class DoctorIT {
     /** The time allowed for a cause to be reported. The test host may pause meanwhile. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private TestCluster cluster;
     private ZoneServer zone;
 
@@ -28,7 +28,7 @@ final class DoctorIT {
         cluster = TestCluster.onLoopback();
         cluster.form();
         for (NodeProcess node : cluster.nodes()) {
-            node.type("dns", "add", "forwardzone", ".", zone.address());
+            node.command("dns", "add", "forwardzone", ".", zone.address());
         }
     }
 
@@ -40,20 +40,20 @@ final class DoctorIT {
 
     private List<String> expected() {
         return cluster.node(1)
-                .type("dns", "expected")
+                .command("dns", "expected")
                 .lines()
                 .filter(line -> !line.startsWith(";"))
                 .toList();
     }
 
     private static AdminSocket.Answer ask(NodeProcess node, String... words) {
-        return Objects.requireNonNull(node.ask(words), () -> node + " answers:\n" + node.tail());
+        return Objects.requireNonNull(node.tryCommand(words), () -> node + " answers:\n" + node.tail());
     }
 
     /** Waits until the first line contains the cause. Alarms are evaluated only every few seconds. */
-    static void first(NodeProcess node, String cause) {
+    static void awaitFirstCause(NodeProcess node, String cause) {
         Await.untilTrue(
-                PATIENCE,
+                TIMEOUT,
                 () -> cause + " is named first: " + ask(node, "xmpp", "doctor").text(),
                 () -> ask(node, "xmpp", "doctor")
                         .text()
@@ -64,11 +64,11 @@ final class DoctorIT {
     }
 
     /**
-     * One timely answer within {@link #PATIENCE} suffices, because a doctor that waits too long for failed nodes does
+     * One timely answer within {@link #TIMEOUT} suffices, because a doctor that waits too long for failed nodes does
      * so every time.
      */
     private static void answersInTime(NodeProcess node) {
-        Await.untilTrue(PATIENCE, () -> "an answer within five seconds", () -> {
+        Await.untilTrue(TIMEOUT, () -> "an answer within five seconds", () -> {
             long begun = System.nanoTime();
             ask(node, "xmpp", "doctor");
             return System.nanoTime() - begun < Duration.ofSeconds(5).toNanos();
@@ -78,10 +78,10 @@ final class DoctorIT {
     @Test
     void eachCauseIsNamedFirst() throws Exception {
         NodeProcess node = cluster.node(1);
-        first(node, "_xmpp-client._tcp." + TestCluster.DOMAIN + " has no SRV record");
+        awaitFirstCause(node, "_xmpp-client._tcp." + TestCluster.DOMAIN + " has no SRV record");
 
         zone.publish(expected());
-        first(node, "SUCCESS: users can log in");
+        awaitFirstCause(node, "SUCCESS: users can log in");
         assertEquals(
                 0,
                 ask(node, "dns", "check").exit(),
@@ -92,7 +92,7 @@ final class DoctorIT {
                         ? line.replace(" " + node.componentPort() + " ", " " + node.clientPort() + " ")
                         : line)
                 .toList());
-        first(node, "names port " + node.clientPort() + ", which should be " + node.componentPort());
+        awaitFirstCause(node, "names port " + node.clientPort() + ", which should be " + node.componentPort());
         zone.publish(expected());
 
         String secret = cluster.addBridge("cb1");
@@ -102,12 +102,12 @@ final class DoctorIT {
             closing.add(TestComponent.connect(cluster.components(1), jid, others));
             throw new AssertionError("the secret of another call bridge was taken");
         } catch (IOException refused) {
-            first(node, "cb3");
+            awaitFirstCause(node, "cb3");
         }
 
         TestComponent bridge = closing.add(TestComponent.connect(cluster.components(1), jid, secret));
-        first(node, "SUCCESS: users can log in");
-        String before = node.type("xmpp", "sessions", jid);
+        awaitFirstCause(node, "SUCCESS: users can log in");
+        String before = node.command("xmpp", "sessions", jid);
         String way = ask(node, "probe", "callbridge", "cb1").text();
         for (int i = 1; i <= 3; i++) {
             assertTrue(way.contains("From node" + i + ":\n"), way);
@@ -115,14 +115,14 @@ final class DoctorIT {
         assertTrue(way.contains(" greets " + jid), way);
         assertTrue(way.contains("SUCCESS: to the leader and back in "), way);
         assertTrue(!way.contains(secret), "no secret is shown");
-        assertEquals(before, node.type("xmpp", "sessions", jid), "the call bridge is connected as before");
+        assertEquals(before, node.command("xmpp", "sessions", jid), "the call bridge is connected as before");
         assertTrue(bridge.open());
 
         cluster.node(2).kill();
-        first(node, "the node node2 ");
+        awaitFirstCause(node, "the node node2 ");
         answersInTime(node);
         cluster.node(3).kill();
-        first(node, "this node has no quorum and refuses connections: 1 of 3 nodes are up");
+        awaitFirstCause(node, "this node has no quorum and refuses connections: 1 of 3 nodes are up");
         assertEquals(1, ask(node, "xmpp", "doctor").exit());
         answersInTime(node);
     }

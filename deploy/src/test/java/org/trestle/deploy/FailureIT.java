@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.deploy.Relays.Service;
+import org.trestle.deploy.AdvertisedRelays.Service;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeVerdict;
 import org.trestle.turn.probe.RelayProbe;
+import org.trestle.turn.probe.RelayProbeResult;
 
 /**
  * Kills, pauses and isolates nodes. The other nodes must continue, and an isolated node must report that it has no
@@ -36,7 +36,7 @@ final class FailureIT {
     private TestCluster cluster;
     private String secret1 = "";
     private String secret2 = "";
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
 
     @BeforeAll
     @Timeout(400)
@@ -60,7 +60,7 @@ final class FailureIT {
             }
         }
         cluster.nodes().forEach(NodeProcess::awaitConsole);
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
     }
 
     @AfterAll
@@ -71,21 +71,21 @@ final class FailureIT {
     @Test
     void killingTheLeaderUnderTrafficCostsAReconnect() throws Exception {
         NodeProcess leader = cluster.leader();
-        Pulse pulse = closing.add(pulse(leader));
-        pulse.awaitBoth(50, Await.SOON);
+        BridgePair pulse = closing.add(pulse(leader));
+        pulse.awaitBoth(50, Await.TIMEOUT);
         leader.kill();
-        NodeProcess next = cluster.leaderExcept(leader, Await.SOON);
-        pulse.awaitBoth(50, Await.SOON);
-        next.typeWith("new\n", "xmpp", "user", "add", "during@trestle.test", "--password-file", "-");
+        NodeProcess next = cluster.leaderExcept(leader, Await.TIMEOUT);
+        pulse.awaitBoth(50, Await.TIMEOUT);
+        next.commandWithInput("new\n", "xmpp", "user", "add", "during@trestle.test", "--password-file", "-");
         leader.start();
         leader.awaitConsole();
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         closing.add(TestClient.login(leader, "during", "new", "r"));
-        cluster.awaitTold(leader, "was killed");
+        cluster.awaitJournalEntry(leader, "was killed");
         String night =
-                leader.type("xmpp", "cluster", "journal"); // The node was down, so it learned this from the others.
+                leader.command("xmpp", "cluster", "journal"); // The node was down, so it learned this from the others.
         assertTrue(night.contains("cb1.trestle.test moved from " + leader + " to "), night);
-        cluster.node(1).type("xmpp", "user", "del", "during@trestle.test");
+        cluster.node(1).command("xmpp", "user", "del", "during@trestle.test");
     }
 
     @Test
@@ -135,37 +135,38 @@ final class FailureIT {
         assertEquals("Friends", entry.getGroups().get(0).getName());
         again.awaitAvailable(bob.bare());
         again.roster().removeEntry(entry);
-        Await.untilTrue(Await.SOON, () -> "bob is not subscribed any more", () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "bob is not subscribed any more", () -> {
             RosterEntry left = bobs.getEntry(again.bare());
             return left != null && left.getType() == RosterPacket.ItemType.none;
         });
     }
 
     @Test
-    void credentialsThatAClientIsGivenWorkAtEachRelayAndItHearsWhenOneIsGone() throws Exception {
+    void turnCredentialsWorkOnEveryRelayAndRelayLossIsPushed() throws Exception {
         NodeProcess lost = cluster.follower();
         NodeProcess other = cluster.leader();
         TestClient alice = closing.add(TestClient.login(other, "alice", "alice's password", "call"));
-        Relays told = Relays.of(alice);
-        List<Service> relays = told.await(3);
+        AdvertisedRelays received = AdvertisedRelays.of(alice);
+        List<Service> relays = received.await(3);
         Service near = relays.get(0);
         assertEquals(other.address(), near.host(), "the node's own relay comes first");
         for (Service relay : relays.subList(1, 3)) {
             // A relay accepts packets from another relay only after it has learned about it.
             AtomicReference<String> last = new AtomicReference<>();
-            Await.untilTrue(Await.SOON, () -> near + " and " + relay + " relay: " + last, () -> {
-                ProbeVerdict verdict =
+            Await.untilTrue(Await.TIMEOUT, () -> near + " and " + relay + " relay: " + last, () -> {
+                RelayProbeResult verdict =
                         new RelayProbe(near.login(), new SecureRandom(), 20).run(target(near), target(relay));
-                last.set(verdict.words());
-                return verdict.outcome() == ProbeVerdict.Outcome.RELAYED;
+                last.set(verdict.message());
+                return verdict.outcome() == RelayProbeResult.Outcome.RELAYED;
             });
         }
         lost.kill();
-        told.awaitGone(lost.address());
+        received.awaitGone(lost.address());
     }
 
     private static ProbeTarget target(Service relay) {
-        return new ProbeTarget(relay.host(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Way.TCP);
+        return new ProbeTarget(
+                relay.host(), new InetSocketAddress(relay.host(), relay.port()), ProbeTarget.Protocol.TCP);
     }
 
     @Test
@@ -178,7 +179,7 @@ final class FailureIT {
         cb2.message("cb1.trestle.test", "m1", "before");
         active.awaitText("before");
         lost.kill();
-        Await.untilTrue(Await.SOON, () -> "the standby receives", () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "the standby receives", () -> {
             try {
                 cb2.message("cb1.trestle.test", "m2", "after");
             } catch (IOException gone) {
@@ -194,66 +195,66 @@ final class FailureIT {
         NodeProcess follower = cluster.follower();
         TestClient bob = closing.add(TestClient.login(follower, "bob", "bob's password", "desk"));
         leader.freeze();
-        NodeProcess next = cluster.leaderExcept(leader, Await.SOON);
-        next.typeWith("new\n", "xmpp", "user", "add", "frozen@trestle.test", "--password-file", "-");
+        NodeProcess next = cluster.leaderExcept(leader, Await.TIMEOUT);
+        next.commandWithInput("new\n", "xmpp", "user", "add", "frozen@trestle.test", "--password-file", "-");
         leader.thaw();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "the old leader follows: " + cluster.status(leader),
                 () -> leader.state().equals("FOLLOWER"));
-        cluster.awaitWhole();
-        cluster.awaitTold(leader, "paused");
+        cluster.awaitHealthy();
+        cluster.awaitJournalEntry(leader, "paused");
         String known =
                 leader.list("xmpp", "user", "list"); // The node first checks with the others that its state is current.
         assertTrue(known.contains("frozen@trestle.test"), known);
         TestClient alice = closing.add(TestClient.login(leader, "frozen", "new", "r"));
         bob.message(alice.jid(), "hello");
         alice.awaitBody("hello");
-        cluster.node(1).type("xmpp", "user", "del", "frozen@trestle.test");
+        cluster.node(1).command("xmpp", "user", "del", "frozen@trestle.test");
     }
 
     @Test
     void aNodeWithoutAMajorityFencesItselfWithinItsLease() throws Exception {
-        NodeProcess lonely = cluster.leader();
+        NodeProcess isolated = cluster.leader();
         List<NodeProcess> others =
-                cluster.nodes().stream().filter(node -> node != lonely).toList();
-        TestClient alice = closing.add(TestClient.login(lonely, "alice", "alice's password", "mobile"));
-        TestComponent cb1 = closing.add(bridge(lonely, "cb1", secret1));
+                cluster.nodes().stream().filter(node -> node != isolated).toList();
+        TestClient alice = closing.add(TestClient.login(isolated, "alice", "alice's password", "mobile"));
+        TestComponent cb1 = closing.add(bridge(isolated, "cb1", secret1));
         for (NodeProcess node : others) {
             node.freeze();
         }
-        String clientEnd = alice.awaitEnd(Await.SOON);
-        String bridgeEnd = cb1.awaitEnd(Await.SOON);
+        String clientEnd = alice.awaitEnd(Await.TIMEOUT);
+        String bridgeEnd = cb1.awaitEnd(Await.TIMEOUT);
         assertTrue(clientEnd.contains("system-shutdown"), clientEnd);
         assertTrue(bridgeEnd.startsWith("system-shutdown"), bridgeEnd);
         assertTrue(bridgeEnd.contains("lost its cluster"), "the reason in words: " + bridgeEnd);
-        assertEquals("NO QUORUM", lonely.state());
-        String status = Await.until(Await.SOON, () -> "the words for it: " + cluster.status(lonely), () -> {
-            String now = cluster.status(lonely);
+        assertEquals("NO QUORUM", isolated.state());
+        String status = Await.until(Await.TIMEOUT, () -> "the words for it: " + cluster.status(isolated), () -> {
+            String now = cluster.status(isolated);
             return now.contains("1 of 3 up; needs 1 more") ? now : null;
         });
         assertEquals(3, TestCluster.peers(status).size(), status);
         assertFalse(status.contains("(Leader)"), status);
-        assertThrows(Exception.class, () -> TestClient.login(lonely, "bob", "bob's password", "r"));
-        assertThrows(IOException.class, () -> bridge(lonely, "cb2", secret2));
-        AdminSocket.Answer refused = AdminSocket.ask(
-                lonely.directory(), "x\n", "xmpp", "user", "add", "no@trestle.test", "--password-file", "-");
+        assertThrows(Exception.class, () -> TestClient.login(isolated, "bob", "bob's password", "r"));
+        assertThrows(IOException.class, () -> bridge(isolated, "cb2", secret2));
+        AdminSocket.Answer refused = AdminSocket.execute(
+                isolated.directory(), "x\n", "xmpp", "user", "add", "no@trestle.test", "--password-file", "-");
         assertTrue(refused != null && !refused.succeeded(), "a change is refused: " + refused);
         for (NodeProcess node : others) {
             node.thaw();
         }
-        cluster.awaitWhole();
-        closing.add(TestClient.login(lonely, "bob", "bob's password", "r"));
-        closing.add(bridge(lonely, "cb1", secret1));
+        cluster.awaitHealthy();
+        closing.add(TestClient.login(isolated, "bob", "bob's password", "r"));
+        closing.add(bridge(isolated, "cb1", secret1));
     }
 
-    private Pulse pulse(NodeProcess firstNode) {
+    private BridgePair pulse(NodeProcess firstNode) {
         List<NodeProcess> order = cluster.nodes().stream()
                 .sorted((a, b) -> Boolean.compare(b == firstNode, a == firstNode))
                 .toList();
         List<InetSocketAddress> from = order.stream().map(FailureIT::components).toList();
         List<InetSocketAddress> backwards = List.of(from.get(2), from.get(1), from.get(0));
-        return new Pulse(secret1, from, secret2, backwards);
+        return new BridgePair(secret1, from, secret2, backwards);
     }
 
     private static InetSocketAddress components(NodeProcess node) {

@@ -8,49 +8,49 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.trestle.deploy.history.Event.What;
+import org.trestle.deploy.history.HistoryEvent.Type;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A failure or a maintenance operation that hits a cluster of three nodes while a history is recorded. */
 enum Fault {
     KILL("is killed (`kill -9`), and started again", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.kill(node);
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException {
+        void end(Environment scene, int node) throws IOException {
             scene.cluster.node(node).start();
         }
     },
     STOP("is paused (`SIGSTOP`), and then continues", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.cluster.node(node).freeze();
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException, InterruptedException {
+        void end(Environment scene, int node) throws IOException, InterruptedException {
             scene.cluster.node(node).thaw();
         }
     },
     CUT("is partitioned from the other nodes, but not from its clients", true) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "ip saddr " + scene.others(node));
             scene.network.drop(node, false, "ip daddr " + scene.others(node));
         }
     },
     DEAF("can send to the other nodes, but not receive from them", true) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "ip saddr " + scene.others(node));
         }
     },
     MUTE("can receive from the other nodes, but not send to them", true) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, false, "ip daddr " + scene.others(node));
         }
 
@@ -65,7 +65,7 @@ enum Fault {
     },
     SPLIT("is partitioned from one other node", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             String other = scene.network.address(node % 3 + 1);
             scene.network.drop(node, true, "ip saddr " + other);
             scene.network.drop(node, false, "ip daddr " + other);
@@ -73,57 +73,57 @@ enum Fault {
     },
     UNPLUG("is disconnected from all nodes and clients", true) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
-            scene.network.cable(node, false);
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.network.setLinkUp(node, false);
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException, InterruptedException {
-            scene.network.cable(node, true);
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            scene.network.setLinkUp(node, true);
         }
     },
     LOSS("loses a fifth of all packets in both directions", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.network.drop(node, true, "numgen random mod 100 < 20");
             scene.network.drop(node, false, "numgen random mod 100 < 20");
         }
     },
     DELAY("is behind a link of 400 kbit/s that queues packets for up to 0.8 s", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
-            scene.network.slow(node, 400, LAG_MILLIS);
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
+            scene.network.limitBandwidth(node, 400, LAG_MILLIS);
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException, InterruptedException {
-            scene.network.fast(node);
+        void end(Environment scene, int node) throws IOException, InterruptedException {
+            scene.network.removeBandwidthLimit(node);
         }
     },
     CLOCK("has a clock that jumps by up to two hours, and back", false) {
         @Override
         int node(Random random) {
-            return Scene.CLOCK;
+            return Environment.CLOCK;
         }
 
         @Override
-        void begin(Scene scene, int node) throws IOException {
+        void begin(Environment scene, int node) throws IOException {
             scene.time.add(scene.random.nextInt(14_400) - 7_200);
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException {
+        void end(Environment scene, int node) throws IOException {
             scene.time.add(0);
         }
     },
     DISK("runs out of disk space and stops; space is freed, and it is started again", false) {
         @Override
         int node(Random random) {
-            return Scene.DISK;
+            return Environment.DISK;
         }
 
         @Override
-        void begin(Scene scene, int node) throws IOException {
+        void begin(Environment scene, int node) throws IOException {
             Path disk = scene.cluster.node(node).directory();
             try (RandomAccessFile file =
                     new RandomAccessFile(disk.resolve("fill").toFile(), "rw")) {
@@ -135,64 +135,64 @@ enum Fault {
         }
 
         @Override
-        void end(Scene scene, int number) throws IOException {
+        void end(Environment scene, int number) throws IOException {
             NodeProcess node = scene.cluster.node(number);
-            Await.untilTrue(Await.SOON, () -> "the node stops:\n" + node.tail(), () -> !node.alive());
+            Await.untilTrue(Await.TIMEOUT, () -> "the node stops:\n" + node.tail(), () -> !node.alive());
             Files.delete(node.directory().resolve("fill"));
             node.start();
         }
     },
     DRAIN("is drained (`node drain --wait`) and put back into service", false) {
         @Override
-        void begin(Scene scene, int node) {
-            Talk.drain(scene.cluster.node(node));
+        void begin(Environment scene, int node) {
+            RestartTraffic.drain(scene.cluster.node(node));
         }
 
         @Override
-        void end(Scene scene, int node) {
-            scene.cluster.node(node).type("node", "undrain");
+        void end(Environment scene, int node) {
+            scene.cluster.node(node).command("node", "undrain");
         }
     },
     RESTART("is stopped with `SIGTERM`, without a drain, and started again", false) {
         @Override
-        void begin(Scene scene, int node) throws InterruptedException {
+        void begin(Environment scene, int node) throws InterruptedException {
             scene.cluster.node(node).stop();
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException {
+        void end(Environment scene, int node) throws IOException {
             scene.cluster.node(node).start();
         }
     },
     ROLLING("is drained, stopped and started, and then each of the others", false) {
         @Override
-        void begin(Scene scene, int first) throws IOException, InterruptedException {
+        void begin(Environment scene, int first) throws IOException, InterruptedException {
             for (int i = 0; i < 3; i++) {
                 NodeProcess node = scene.cluster.node((first + i) % 3 + 1);
-                Talk.drain(node);
+                RestartTraffic.drain(node);
                 node.stop();
                 node.start();
-                scene.cluster.awaitWhole();
+                scene.cluster.awaitHealthy();
             }
         }
 
         @Override
-        void end(Scene scene, int node) {}
+        void end(Environment scene, int node) {}
     },
     ROLLBACK("takes a backup; one user leaves the room and another joins; it rolls back to the backup", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.rollback.run(scene.cluster.node(node));
         }
 
         @Override
-        void end(Scene scene, int node) {
+        void end(Environment scene, int node) {
             scene.rollback.finish();
         }
     },
     DOUBLE_KILL("is killed, and another one second later; both are started again", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.kill(node);
             pause(1_000);
             scene.kill(scene.another(node));
@@ -200,7 +200,7 @@ enum Fault {
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException {
+        void end(Environment scene, int node) throws IOException {
             for (NodeProcess each : scene.cluster.nodes()) {
                 if (!each.alive()) {
                     each.start();
@@ -210,25 +210,25 @@ enum Fault {
     },
     KILL_PAUSE("is killed; within a second another is paused for 4 s, so that the quorum is lost", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.kill(node);
             pause(scene.random.nextInt(1_000));
             scene.freeze(4_000, scene.another(node));
         }
 
         @Override
-        void end(Scene scene, int node) throws IOException {
+        void end(Environment scene, int node) throws IOException {
             scene.cluster.node(node).start();
         }
     },
     NO_QUORUM("loses its quorum for longer than the commit timeout: the other two are paused for 6.5 s", false) {
         @Override
-        void begin(Scene scene, int node) throws IOException, InterruptedException {
+        void begin(Environment scene, int node) throws IOException, InterruptedException {
             scene.freeze(6_500, node % 3 + 1, (node + 1) % 3 + 1);
         }
 
         @Override
-        void end(Scene scene, int node) {}
+        void end(Environment scene, int node) {}
     };
 
     /** The maximum queueing delay on a slow link. */
@@ -239,7 +239,7 @@ enum Fault {
      *
      * @param time the clock of node {@link #CLOCK}
      */
-    record Scene(
+    record Environment(
             TestCluster cluster,
             Namespaces network,
             Random random,
@@ -257,7 +257,7 @@ enum Fault {
         }
 
         private void kill(int node) throws InterruptedException {
-            history.write("director", cluster.node(node).name(), What.FAILS);
+            history.write("director", cluster.node(node).name(), Type.FAILS);
             cluster.node(node).kill();
         }
 
@@ -276,25 +276,25 @@ enum Fault {
         }
     }
 
-    private final String words;
+    private final String description;
     private final boolean alone;
 
-    Fault(String words, boolean alone) {
-        this.words = words;
+    Fault(String description, boolean alone) {
+        this.description = description;
         this.alone = alone;
     }
 
     /** Describes the fault, as the rest of a sentence whose subject is the node. */
-    String words() {
-        return words;
+    String description() {
+        return description;
     }
 
     /** Returns whether the node loses its quorum and must therefore stop serving clients. */
-    boolean isAlone() {
+    boolean losesQuorum() {
         return alone;
     }
 
-    /** Returns the milliseconds after which the node must have stopped serving, if {@link #isAlone} is true. */
+    /** Returns the milliseconds after which the node must have stopped serving, if {@link #losesQuorum} is true. */
     long silentAfter(long lease) {
         return lease;
     }
@@ -304,9 +304,9 @@ enum Fault {
         return 1 + random.nextInt(3);
     }
 
-    abstract void begin(Scene scene, int node) throws IOException, InterruptedException;
+    abstract void begin(Environment scene, int node) throws IOException, InterruptedException;
 
-    void end(Scene scene, int node) throws IOException, InterruptedException {
+    void end(Environment scene, int node) throws IOException, InterruptedException {
         scene.network.dropNothing(node);
     }
 

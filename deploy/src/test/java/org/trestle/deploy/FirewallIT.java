@@ -19,7 +19,7 @@ final class FirewallIT {
     private static final String RELAYED = "24000-29999";
     private static final int WRONG = 3;
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Namespaces network;
     private TestCluster cluster;
     private FakeTime time;
@@ -43,10 +43,10 @@ final class FirewallIT {
         cluster.form();
         ZoneServer zone = closing.add(new ZoneServer(network.address(254)));
         for (NodeProcess node : cluster.nodes()) {
-            node.type("dns", "add", "forwardzone", ".", zone.address());
+            node.command("dns", "add", "forwardzone", ".", zone.address());
         }
         zone.publish(cluster.node(1)
-                .type("dns", "expected")
+                .command("dns", "expected")
                 .lines()
                 .filter(line -> !line.startsWith(";"))
                 .toList());
@@ -58,7 +58,7 @@ final class FirewallIT {
     }
 
     private void first(String cause) {
-        DoctorIT.first(cluster.node(1), cause);
+        DoctorIT.awaitFirstCause(cluster.node(1), cause);
     }
 
     @Test

@@ -27,13 +27,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.deploy.bridge.PeopleTraffic;
-import org.trestle.deploy.bridge.Rover;
-import org.trestle.deploy.bridge.Visitor;
-import org.trestle.deploy.bridge.Writes;
-import org.trestle.deploy.history.Event.What;
+import org.trestle.deploy.bridge.OperatorWrites;
+import org.trestle.deploy.bridge.RoamingUser;
+import org.trestle.deploy.bridge.RoomVisitor;
+import org.trestle.deploy.bridge.UserTraffic;
+import org.trestle.deploy.history.HistoryEvent.Type;
 import org.trestle.deploy.history.HistoryFile;
-import org.trestle.deploy.history.Verdict;
+import org.trestle.deploy.history.HistoryVerdict;
 
 /**
  * Records what users send and receive during failures and maintenance, and checks that history against the delivery guarantee. A broken
@@ -60,15 +60,15 @@ final class HistoriesIT {
     private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
     private static final Pattern LOST = Pattern.compile("node=(\\w+) is lost: (?!it has stopped)");
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private final long seed = Long.getLong("trestle.seed", 1);
     private final Random random = new Random(seed);
     private final Path file = Path.of(System.getProperty("trestle.history", "target/history.txt"));
-    private Fault.Scene scene;
+    private Fault.Environment scene;
     private HistoryFile history;
-    private PeopleTraffic people;
-    private Rover rover;
-    private Writes writes;
+    private UserTraffic people;
+    private RoamingUser rover;
+    private OperatorWrites writes;
 
     @BeforeEach
     void form() throws Exception {
@@ -82,37 +82,37 @@ final class HistoriesIT {
         FakeTime time = closing.add(new FakeTime());
         TestCluster cluster =
                 closing.add(TestCluster.of(5222, network::address, node -> wrapper(network.wrapper(node), node, time)));
-        Path disk = Files.createDirectories(cluster.node(Fault.Scene.DISK).directory());
+        Path disk = Files.createDirectories(cluster.node(Fault.Environment.DISK).directory());
         Shell.run("mount", "-t", "tmpfs", "-o", "size=300m,mode=700", "none", disk.toString());
         closing.add(() -> Shell.run("umount", "--lazy", disk.toString()));
-        cluster.nodes().forEach(node -> node.with(DEFAULTS));
+        cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         cluster.form();
         history = closing.add(new HistoryFile(file));
         recordLogs(cluster);
-        scene = new Fault.Scene(cluster, network, random, time, history, populate(cluster));
+        scene = new Fault.Environment(cluster, network, random, time, history, populate(cluster));
     }
 
     /** Records fencing and lost nodes, including those that a slow machine causes. */
     private void recordLogs(TestCluster cluster) {
         Map<String, String> names = new HashMap<>();
         for (NodeProcess node : cluster.nodes()) {
-            String status = node.type("xmpp", "cluster", "status", "--json");
+            String status = node.command("xmpp", "cluster", "status", "--json");
             names.put(SELF.matcher(status).results().findFirst().orElseThrow().group(1), node.name());
         }
         for (NodeProcess node : cluster.nodes()) {
             node.listen(line -> {
                 Matcher lost = LOST.matcher(line);
                 if (lost.find()) {
-                    history.write("log", names.get(lost.group(1)), What.FAILS);
+                    history.write("log", names.get(lost.group(1)), Type.FAILS);
                 } else if (line.contains(" fenced: ")) {
-                    history.write("log", node.name(), What.FENCES, Long.toString(LEASE_MILLIS));
+                    history.write("log", node.name(), Type.FENCES, Long.toString(LEASE_MILLIS));
                 }
             });
         }
     }
 
     private static List<String> wrapper(List<String> network, int node, FakeTime time) {
-        return node == Fault.Scene.CLOCK
+        return node == Fault.Environment.CLOCK
                 ? Stream.concat(network.stream(), time.wrapper().stream()).toList()
                 : network;
     }
@@ -127,9 +127,9 @@ final class HistoriesIT {
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
                 .toList();
-        people = closing.add(new PeopleTraffic(passwords, ROOM, clients, line -> {}, history));
-        rover = closing.add(new Rover("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
-        writes = new Writes(
+        people = closing.add(new UserTraffic(passwords, ROOM, clients, line -> {}, history));
+        rover = closing.add(new RoamingUser("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
+        writes = new OperatorWrites(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
         return new Rollback(
                 visitor(cluster, "dave", clients),
@@ -138,9 +138,10 @@ final class HistoriesIT {
                 history);
     }
 
-    private Visitor visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
+    private RoomVisitor visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
         cluster.addUser(name, "password of " + name);
-        return closing.add(new Visitor(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
+        return closing.add(
+                new RoomVisitor(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
     }
 
     @AfterEach
@@ -159,8 +160,8 @@ final class HistoriesIT {
         }
         history.close();
 
-        Verdict verdict = Verdict.on(file);
-        String words = verdict.words(SHOWN);
+        HistoryVerdict verdict = HistoryVerdict.on(file);
+        String words = verdict.report(SHOWN);
         System.out.println(verdict.table() + "\n" + words + "in " + file.toAbsolutePath());
         if (unfinished != null) {
             throw new AssertionError(unfinished.getMessage() + "\nThe unfinished history:\n" + words, unfinished);
@@ -177,24 +178,24 @@ final class HistoriesIT {
         scene.rollback().leaver().connect();
         scene.rollback().joiner().connect();
         rover.move();
-        Await.untilTrue(Await.SOON, () -> "all users are connected", people::isComplete);
+        Await.untilTrue(Await.TIMEOUT, () -> "all users are connected", people::isFullyConnected);
         people.changePresence(PRESENCE_MILLIS);
         awaitClients();
         people.send(EVERY_MILLIS);
         writes.start();
         List<Fault> faults = faults();
         for (int cycle = 0; cycle < CYCLES; cycle++) {
-            happen(faults.get(cycle % faults.size()));
+            applyFault(faults.get(cycle % faults.size()));
         }
         pause(500);
         people.stopSending();
         writes.stop();
         awaitClients();
-        Await.untilTrue(Await.SOON, () -> "the last messages are delivered", people::isDelivered);
+        Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", people::isDelivered);
         writes.readAll();
     }
 
-    private String report(Verdict verdict) {
+    private String report(HistoryVerdict verdict) {
         return """
                 # Histories
 
@@ -227,7 +228,7 @@ final class HistoriesIT {
                         verdict.table(),
                         faults().stream()
                                 .distinct()
-                                .map(fault -> "| " + fault + " | " + fault.words() + " |\n")
+                                .map(fault -> "| " + fault + " | " + fault.description() + " |\n")
                                 .collect(Collectors.joining()));
     }
 
@@ -244,37 +245,37 @@ final class HistoriesIT {
         return chosen;
     }
 
-    private void happen(Fault fault) throws IOException, InterruptedException {
+    private void applyFault(Fault fault) throws IOException, InterruptedException {
         int node = fault.node(random);
         String name = scene.cluster().node(node).name();
-        people.goHome();
+        people.reconnectToPreferredNodes();
         pause(500 + random.nextInt(1000));
         awaitClients();
         List<String> words = new ArrayList<>(List.of(fault.toString()));
-        if (fault.isAlone()) {
+        if (fault.losesQuorum()) {
             fault.begin(scene, node); // The lease is counted from a moment at which the node is certainly cut off.
             words.add(Long.toString(fault.silentAfter(LEASE_MILLIS)));
         }
-        history.write("director", name, What.BEGINS, words.toArray(String[]::new));
-        if (!fault.isAlone()) {
+        history.write("director", name, Type.BEGINS, words.toArray(String[]::new));
+        if (!fault.losesQuorum()) {
             fault.begin(scene, node);
         }
         pause(random.nextInt((int) LEASE_MILLIS));
         rover.move();
         pause((int) LEASE_MILLIS / 2 + random.nextInt((int) LEASE_MILLIS));
-        history.write("director", name, What.ENDS, fault.toString());
+        history.write("director", name, Type.ENDS, fault.toString());
         fault.end(scene, node);
-        scene.cluster().awaitWhole();
+        scene.cluster().awaitHealthy();
         awaitClients();
-        history.write("director", name, What.WHOLE);
-        System.out.println("histories: " + name + " " + fault.words());
+        history.write("director", name, Type.WHOLE);
+        System.out.println("histories: " + name + " " + fault.description());
     }
 
     /** Waits until every client is connected and has a new acknowledgement, which shows that its session is replicated. */
     private void awaitClients() {
         long now = System.nanoTime();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "all clients are connected and acknowledged",
                 () -> people.isAcknowledgedSince(now)
                         && scene.rollback().leaver().isAcknowledgedSince(now)

@@ -49,7 +49,7 @@ final class HostileClientsIT {
     /** Covers loaded classes, hash tables that do not shrink, and the cache of recent log entries. */
     private static final long HEAP_TOLERANCE_BYTES = 24 << 20;
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private final ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT_VISITORS);
     private TestCluster cluster;
 
@@ -84,7 +84,7 @@ final class HostileClientsIT {
                 bystanders.visit(turn / 4);
                 bystanders.administer(turn / 4);
                 Pattern.compile("\"type\":\"budgetExhausted\",\"about\":\"[^/]*/([^\"]*)")
-                        .matcher(cluster.node(1).type("xmpp", "alarms", "--json"))
+                        .matcher(cluster.node(1).command("xmpp", "alarms", "--json"))
                         .results()
                         .forEach(alarm -> alarms.add(alarm.group(1)));
             }
@@ -125,14 +125,14 @@ final class HostileClientsIT {
         for (NodeProcess node : cluster.nodes()) {
             node.java("-Xmx256m");
             // Without TLS, the visitors spend the processors on filling the nodes instead of on encryption.
-            node.with("trestle.clients.plain-on-loopback = true\n"
+            node.configure("trestle.clients.plain-on-loopback = true\n"
                     + (ROUNDS == 0 ? "" : "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }"));
         }
         cluster.form();
-        cluster.node(1).type("xmpp", "multi_domain", "add", HostileVisitor.ANONYMOUS_DOMAIN);
-        cluster.node(1).type("xmpp", "anonymous", "enable", HostileVisitor.ANONYMOUS_DOMAIN);
+        cluster.node(1).command("xmpp", "multi_domain", "add", HostileVisitor.ANONYMOUS_DOMAIN);
+        cluster.node(1).command("xmpp", "anonymous", "enable", HostileVisitor.ANONYMOUS_DOMAIN);
         cluster.node(1)
-                .typeWith(
+                .commandWithInput(
                         "admin\n",
                         "xmpp",
                         "user",
@@ -168,7 +168,7 @@ final class HostileClientsIT {
     }
 
     private void deleteUser(String name) {
-        cluster.node(1).type("xmpp", "user", "del", name + "@" + TestCluster.DOMAIN);
+        cluster.node(1).command("xmpp", "user", "del", name + "@" + TestCluster.DOMAIN);
     }
 
     private static List<Visit> plan() {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 final class JavaScriptTest {
     @Test
-    void hasNoMistakeThatALinterSees() throws Exception {
+    void passesEslint() throws Exception {
         NpmTool.run(
                 "eslint",
                 "--max-warnings=0",
@@ -17,7 +17,7 @@ final class JavaScriptTest {
     }
 
     @Test
-    void hasTheTypesThatItsCommentsSay() throws Exception {
+    void passesTypeCheck() throws Exception {
         NpmTool.run("tsc", "--project", NpmTool.FOLDER.toString());
     }
 }

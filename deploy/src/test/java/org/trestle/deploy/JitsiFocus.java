@@ -59,7 +59,7 @@ final class JitsiFocus implements ConnectionListener, AutoCloseable {
                 .setResource("focus")
                 .setSendPresence(false)
                 .build());
-        connection.setReplyTimeout(Await.SOON.toMillis());
+        connection.setReplyTimeout(Await.TIMEOUT.toMillis());
         connection.setUseStreamManagement(true);
         connection.setUseStreamManagementResumption(true);
         Roster.getInstanceFor(connection).setRosterLoadedAtLogin(false);

@@ -84,7 +84,7 @@ final class JitsiParticipant implements AutoCloseable {
         WebSocket opened = http.newWebSocketBuilder()
                 .subprotocols("xmpp")
                 .buildAsync(URI.create(address), new Reader(frames))
-                .get(Await.SOON.toSeconds(), TimeUnit.SECONDS);
+                .get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         synchronized (sent) {
             socket = opened;
         }
@@ -140,7 +140,7 @@ final class JitsiParticipant implements AutoCloseable {
 
     private Matcher await(String regex) throws InterruptedException, ExecutionException {
         while (true) {
-            String frame = frames.poll(Await.SOON.toSeconds(), TimeUnit.SECONDS);
+            String frame = frames.poll(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (frame == null || frame.equals(CLOSED)) {
                 throw new ExecutionException("the connection ended before " + regex, null);
             }
@@ -169,7 +169,7 @@ final class JitsiParticipant implements AutoCloseable {
     }
 
     /** Sends a message to the meeting, or queues it until the session is resumed. */
-    void say(String text) {
+    void sendMessage(String text) {
         send("<message xmlns='jabber:client' type='groupchat' to='" + room + "'><body>" + text + "</body></message>");
     }
 

@@ -24,7 +24,7 @@ final class LastRelease {
     private LastRelease() {}
 
     /** Returns whether the commit is available. A shallow checkout may lack it. */
-    static boolean isHere() throws InterruptedException {
+    static boolean isAvailable() throws InterruptedException {
         try {
             Shell.run("git", "cat-file", "-e", COMMIT + "^{commit}");
             return true;
@@ -55,7 +55,7 @@ final class LastRelease {
     }
 
     private static Path built() throws IOException, InterruptedException {
-        assumeTrue(isHere(), "the last release is not in this checkout");
+        assumeTrue(isAvailable(), "the last release is not in this checkout");
         Path target = SOURCES.resolve("deploy/target");
         Path lock = SOURCES.resolveSibling("released.lock");
         try (FileChannel file = FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE);

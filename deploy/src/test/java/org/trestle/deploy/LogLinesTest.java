@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the log format of the distribution. */
 final class LogLinesTest {
     @Test
-    void aMessageIsOneLineAndActsOnNoTerminal() throws Exception {
+    void messageIsOneLineWithoutControlCharacters() throws Exception {
         LoggerContext context = new LoggerContext();
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);

@@ -44,7 +44,7 @@ final class MachineFaultsIT {
         List<String> reach = new ArrayList<>(NOBODY);
         reach.addAll(List.of(
                 "test", "-x", NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString()));
-        if (Shell.tried(reach.toArray(String[]::new)).exit() != 0) {
+        if (Shell.tryRun(reach.toArray(String[]::new)).exit() != 0) {
             abort("SKIPPED: the user nobody cannot reach the distribution");
         }
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1"));
@@ -58,7 +58,7 @@ final class MachineFaultsIT {
         if (node != null) {
             node.kill();
         }
-        Shell.tried("umount", disk.toString());
+        Shell.tryRun("umount", disk.toString());
         TestCluster.delete(directory);
     }
 
@@ -69,8 +69,9 @@ final class MachineFaultsIT {
                 "doctor",
                 "--config",
                 disk.resolve("node1.conf").toString()));
-        String told = Shell.tried(command.toArray(String[]::new)).text();
-        assertTrue(told.lines().findFirst().orElse("").contains(cause), () -> cause + " is named first:\n" + told);
+        String received = Shell.tryRun(command.toArray(String[]::new)).text();
+        assertTrue(
+                received.lines().findFirst().orElse("").contains(cause), () -> cause + " is named first:\n" + received);
     }
 
     @Test
@@ -89,7 +90,7 @@ final class MachineFaultsIT {
                 file.write(block);
             }
         }
-        Await.untilTrue(Await.SOON, () -> "the node stops:\n" + node.tail(), () -> !node.alive());
+        Await.untilTrue(Await.TIMEOUT, () -> "the node stops:\n" + node.tail(), () -> !node.alive());
         first("the disk of " + node.directory() + " is full");
         Files.delete(fill);
 

@@ -44,7 +44,7 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Connects or disconnects a node's link. */
-    void cable(int node, boolean plugged) throws IOException, InterruptedException {
+    void setLinkUp(int node, boolean plugged) throws IOException, InterruptedException {
         Shell.run("ip", "link", "set", tag + "v" + node, plugged ? "up" : "down");
     }
 
@@ -84,7 +84,7 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Limits the node's bandwidth in both directions, and queues packets for at most {@code millis}. */
-    void slow(int node, int kilobits, int millis) throws IOException, InterruptedException {
+    void limitBandwidth(int node, int kilobits, int millis) throws IOException, InterruptedException {
         List<String> line =
                 List.of("root", "tbf", "rate", kilobits + "kbit", "burst", "3000", "latency", millis + "ms");
         Shell.run(with(line, "tc", "qdisc", "add", "dev", tag + "v" + node));
@@ -92,7 +92,7 @@ final class Namespaces implements AutoCloseable {
     }
 
     /** Removes the bandwidth limit. */
-    void fast(int node) throws IOException, InterruptedException {
+    void removeBandwidthLimit(int node) throws IOException, InterruptedException {
         Shell.run("tc", "qdisc", "delete", "dev", tag + "v" + node, "root");
         Shell.run("ip", "netns", "exec", tag + "-" + node, "tc", "qdisc", "delete", "dev", "eth0", "root");
     }
@@ -136,10 +136,10 @@ final class Namespaces implements AutoCloseable {
     public void close() throws IOException {
         try {
             for (int node = 1; node <= 3; node++) {
-                Shell.tried("ip", "link", "delete", tag + "v" + node);
-                Shell.tried("ip", "netns", "delete", tag + "-" + node);
+                Shell.tryRun("ip", "link", "delete", tag + "v" + node);
+                Shell.tryRun("ip", "netns", "delete", tag + "-" + node);
             }
-            Shell.tried("ip", "link", "delete", tag + "br");
+            Shell.tryRun("ip", "link", "delete", tag + "br");
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

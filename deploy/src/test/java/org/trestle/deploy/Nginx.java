@@ -65,7 +65,7 @@ final class Nginx implements AutoCloseable {
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         Nginx nginx = new Nginx(directory, process, port);
-        Await.untilTrue(Await.SOON, () -> "nginx listens: " + nginx.log(), nginx::listens);
+        Await.untilTrue(Await.TIMEOUT, () -> "nginx listens: " + nginx.log(), nginx::listens);
         return nginx;
     }
 

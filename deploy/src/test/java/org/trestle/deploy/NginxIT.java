@@ -41,8 +41,8 @@ final class NginxIT {
     private static final String MEETING = "standup";
     private static final long CHAT_INTERVAL_MILLIS = 100;
 
-    private final Closing closing = new Closing();
-    private final List<String> said = new CopyOnWriteArrayList<>();
+    private final TestResources closing = new TestResources();
+    private final List<String> output = new CopyOnWriteArrayList<>();
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private @Nullable Namespaces network;
@@ -58,13 +58,13 @@ final class NginxIT {
         Programs.needInCi("nginx");
         int webPort = Ports.free(1, List.of("127.0.0.1", "127.0.0.2", "127.0.0.3"));
         cluster = closing.add(newCluster());
-        cluster.nodes().forEach(node -> node.with("trestle.listen.web = " + webPort));
+        cluster.nodes().forEach(node -> node.configure("trestle.listen.web = " + webPort));
         cluster.form();
         nginx = closing.add(Nginx.start(cluster.nodes().stream()
                 .map(node -> node.address() + ":" + webPort)
                 .toList()));
         String password =
-                group("focus@\\S+ has the password (\\S+)", cluster.node(1).type("xmpp", "jitsi", "enable", DOMAIN));
+                group("focus@\\S+ has the password (\\S+)", cluster.node(1).command("xmpp", "jitsi", "enable", DOMAIN));
         focus = closing.add(new JitsiFocus(cluster.nodes(), DOMAIN, password));
         focus.open(MEETING + "@conference." + DOMAIN);
         ann = join();
@@ -96,13 +96,13 @@ final class NginxIT {
     void aDrainedNodeLosesNoSessionAndAttractsNoNewcomer() throws Exception {
         NodeProcess first = nodeOfParticipants();
         int resumptions = ann.resumptions();
-        first.type("node", "drain", "--wait", "90");
+        first.command("node", "drain", "--wait", "90");
         assertMeetingContinues();
         assertEquals(resumptions + 1, ann.resumptions());
         join();
 
         String sid = group(" sid='([^']+)'", bosh("rid='1' to='" + DOMAIN + "' wait='5' hold='1' ver='1.6'", ""));
-        first.type("node", "drain", "off");
+        first.command("node", "drain", "off");
         String answer = bosh(
                 "rid='2' sid='" + sid + "'", "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='ANONYMOUS'/>");
         assertTrue(answer.contains("<success"), "nginx finds the BOSH session on the second node: " + answer);
@@ -114,13 +114,13 @@ final class NginxIT {
     void aQuickRollingRestartKeepsEverySession() throws Exception {
         for (NodeProcess node : cluster.nodes()) {
             if (node != cluster.node(1)) {
-                node.type("node", "drain", "--wait", "90");
+                node.command("node", "drain", "--wait", "90");
             }
             node.stop();
             node.start();
             node.awaitConsole();
         }
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         assertMeetingContinues();
         assertTrue(focus.resumptions() > 0);
     }
@@ -135,7 +135,7 @@ final class NginxIT {
         join();
         victim.start();
         victim.awaitConsole();
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
     }
 
     /** The node stays reachable for nginx and the focus, but loses the other nodes. */
@@ -148,7 +148,7 @@ final class NginxIT {
         for (String direction : List.of("dport", "sport")) {
             Objects.requireNonNull(network).drop(number, true, "tcp " + direction + " " + fenced.clusterPort());
         }
-        fenced.awaitLogged("NO QUORUM", Await.SOON);
+        fenced.awaitLogged("NO QUORUM", Await.TIMEOUT);
         assertMeetingContinues();
         join();
         assertEquals("NO QUORUM", fenced.state());
@@ -160,9 +160,9 @@ final class NginxIT {
     }
 
     private void chat() {
-        String text = Integer.toString(said.size());
-        said.add(text);
-        ann.say(text);
+        String text = Integer.toString(output.size());
+        output.add(text);
+        ann.sendMessage(text);
     }
 
     /** The node with most sessions, since all participants of a meeting prefer the same node. */
@@ -173,20 +173,20 @@ final class NginxIT {
     }
 
     private static int sessions(NodeProcess node) {
-        return Integer.parseInt(group("\"sessions\":(\\d+)", node.type("node", "status", "--json")));
+        return Integer.parseInt(group("\"sessions\":(\\d+)", node.command("node", "status", "--json")));
     }
 
     /** Waits for a message that is sent after this call. */
     private void assertMeetingContinues() {
-        int count = said.size() + 1;
-        Await.untilTrue(Await.SOON, () -> "everybody has " + count + " messages; nginx says: " + nginx.log(), () -> {
+        int count = output.size() + 1;
+        Await.untilTrue(Await.TIMEOUT, () -> "everybody has " + count + " messages; nginx says: " + nginx.log(), () -> {
             assertEquals(List.of(), focus.faults(), "the focus");
             assertEquals(List.of(), ann.faults(), "ann");
             assertEquals(List.of(), bob.faults(), "bob");
             return receivers().stream().allMatch(messages -> messages.size() >= count);
         });
         for (List<String> messages : receivers()) {
-            assertEquals(List.copyOf(said).subList(0, count), messages.subList(0, count));
+            assertEquals(List.copyOf(output).subList(0, count), messages.subList(0, count));
         }
     }
 

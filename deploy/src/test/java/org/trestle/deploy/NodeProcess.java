@@ -30,7 +30,7 @@ final class NodeProcess {
     static final int PORTS = 6;
 
     /** A command prefix that restores the handling of SIGHUP, which a process would inherit as ignored under nohup. */
-    static final List<String> HEARS_SIGHUP = List.of("env", "--default-signal=HUP");
+    static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
 
     /** A node that runs for a minute gains nothing from the optimizing compiler, which would double its CPU usage. */
     static final String JAVA = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
@@ -119,12 +119,12 @@ final class NodeProcess {
     }
 
     /** Sets the distribution to run, from the next start. */
-    void runs(Path other) {
+    void useDistribution(Path other) {
         distribution = other;
     }
 
     /** Sets additional configuration, from the next start. */
-    void with(String options) {
+    void configure(String options) {
         more = options + "\n";
     }
 
@@ -181,7 +181,7 @@ final class NodeProcess {
             if (!alive()) {
                 throw new AssertionError(name + " ended:\n" + tail());
             }
-            AdminSocket.Answer answer = ask("xmpp", "cluster", "status");
+            AdminSocket.Answer answer = tryCommand("xmpp", "cluster", "status");
             return answer != null && answer.succeeded();
         });
     }
@@ -201,29 +201,29 @@ final class NodeProcess {
     }
 
     /** Runs a console command. Returns null if the node does not answer. */
-    AdminSocket.@Nullable Answer ask(String... words) {
-        return AdminSocket.ask(directory, "", words);
+    AdminSocket.@Nullable Answer tryCommand(String... words) {
+        return AdminSocket.execute(directory, "", words);
     }
 
     /** Runs a console command that must succeed, and returns its output. */
-    String type(String... words) {
-        return typeWith("", words);
+    String command(String... words) {
+        return commandWithInput("", words);
     }
 
     /** Runs a command that lists cluster state, and retries while the node reports that its state may be stale. */
     String list(String... words) {
-        return Await.until(Await.SOON, () -> name + " lists what all know: " + ask(words), () -> {
-            String said = type(words);
+        return Await.until(Await.TIMEOUT, () -> name + " lists what all know: " + tryCommand(words), () -> {
+            String output = command(words);
             // Older releases word the warning about stale data differently.
-            return said.contains("showing its last known state") || said.contains("this is what it knew last")
+            return output.contains("showing its last known state") || output.contains("this is what it knew last")
                     ? null
-                    : said;
+                    : output;
         });
     }
 
-    /** Like {@link #type}, with {@code input} as the command's standard input. */
-    String typeWith(String input, String... words) {
-        AdminSocket.Answer answer = AdminSocket.ask(directory, input, words);
+    /** Like {@link #command}, with {@code input} as the command's standard input. */
+    String commandWithInput(String input, String... words) {
+        AdminSocket.Answer answer = AdminSocket.execute(directory, input, words);
         if (answer == null || !answer.succeeded()) {
             throw new AssertionError(
                     name + "$ " + String.join(" ", words) + "\n" + (answer == null ? "no answer" : answer.text()));
@@ -233,7 +233,7 @@ final class NodeProcess {
 
     /** Returns the state that {@code xmpp cluster status} reports, or "GONE" if the node does not answer. */
     String state() {
-        AdminSocket.Answer answer = ask("xmpp", "cluster", "status", "--json");
+        AdminSocket.Answer answer = tryCommand("xmpp", "cluster", "status", "--json");
         Matcher state = STATE.matcher(answer == null ? "" : answer.text());
         return state.find() ? state.group(1) : "GONE";
     }

@@ -40,8 +40,8 @@ final class NpmTool {
                 .redirectErrorStream(true)
                 .redirectInput(input)
                 .start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), () -> command + " says:\n" + said);
-        return said;
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), () -> command + " says:\n" + output);
+        return output;
     }
 }

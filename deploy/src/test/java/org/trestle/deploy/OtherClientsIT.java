@@ -59,12 +59,12 @@ final class OtherClientsIT {
                             if (!(stanza instanceof Message message) || message.getBody() == null) {
                                 return;
                             }
-                            String said = message.getBody();
-                            if (said.startsWith("tell ")) {
-                                say(bob, jid(said.substring("tell ".length())), "a secret");
+                            String output = message.getBody();
+                            if (output.startsWith("tell ")) {
+                                say(bob, jid(output.substring("tell ".length())), "a secret");
                                 say(bob, message.getFrom(), "you said: told");
                             } else {
-                                say(bob, message.getFrom(), "you said: " + said);
+                                say(bob, message.getFrom(), "you said: " + output);
                             }
                         },
                         stanza -> stanza instanceof Message);
@@ -109,11 +109,11 @@ final class OtherClientsIT {
                             "carol",
                             "bob@" + TestCluster.DOMAIN)
                     .directory(SCRIPTS.toFile());
-            List<String> said = run(builder, "carol's password");
+            List<String> output = run(builder, "carol's password");
             assertEquals(
                     List.of("login", "roster", "subscription", "message", "carbon", "resumption", "end"),
-                    steps(said),
-                    said.toString());
+                    steps(output),
+                    output.toString());
         }
     }
 
@@ -126,8 +126,8 @@ final class OtherClientsIT {
         return output.lines().toList();
     }
 
-    private static List<String> steps(List<String> said) {
-        return said.stream()
+    private static List<String> steps(List<String> output) {
+        return output.stream()
                 .filter(line -> line.startsWith("OK "))
                 .map(line -> line.split(" ")[1])
                 .toList();
@@ -151,7 +151,7 @@ final class OtherClientsIT {
         try (TestClient bob = TestClient.login(cluster.node(2), "bob", "bob's password", "desk")) {
             answer(bob);
             NodeProcess node = cluster.node(1);
-            List<String> said = run(
+            List<String> output = run(
                     new ProcessBuilder(
                             PYTHON,
                             PYTHON_SCRIPTS.resolve("conversation.py").toString(),
@@ -161,8 +161,8 @@ final class OtherClientsIT {
                             "bob@" + TestCluster.DOMAIN,
                             node.directory().resolve("tls/self.crt").toString()),
                     "alice's password");
-            assertEquals(List.of("login", "roster", "message", "end"), steps(said), said.toString());
-            assertTrue(said.contains("OK message you said: from Python"), said.toString());
+            assertEquals(List.of("login", "roster", "message", "end"), steps(output), output.toString());
+            assertTrue(output.contains("OK message you said: from Python"), output.toString());
         }
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(600)
 final class PackageIT {
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Path machine;
     private List<String> inside;
 
@@ -58,7 +58,7 @@ final class PackageIT {
     }
 
     @AfterEach
-    void forget() {
+    void cleanUp() {
         closing.close();
     }
 
@@ -70,31 +70,31 @@ final class PackageIT {
         closing.add(() -> Shell.run("umount", where.toString()));
     }
 
-    private String type(String... words) throws IOException, InterruptedException {
+    private String runInside(String... words) throws IOException, InterruptedException {
         return Shell.run(Stream.concat(inside.stream(), Stream.of(words)).toArray(String[]::new));
     }
 
     @Test
     void isUpgradedFromTheLastReleaseServesAndLeavesNothingBehind() throws Exception {
         Path present = LastRelease.debian(NodeProcess.DISTRIBUTION.resolveSibling("."));
-        Files.copy(LastRelease.isHere() ? LastRelease.debian() : present, machine.resolve("released.deb"));
+        Files.copy(LastRelease.isAvailable() ? LastRelease.debian() : present, machine.resolve("released.deb"));
         Files.copy(present, machine.resolve("trestle.deb"));
         // Java may have been installed without a package.
-        String said = type("dpkg", "--force-depends", "-i", "/released.deb");
-        assertTrue(said.contains("runuser -u trestle -- trestle run"), said);
+        String output = runInside("dpkg", "--force-depends", "-i", "/released.deb");
+        assertTrue(output.contains("runuser -u trestle -- trestle run"), output);
 
         Process node = start();
-        type("xmpp", "domain", "example.com");
+        runInside("xmpp", "domain", "example.com");
         Files.writeString(machine.resolve("password"), "alice's\n");
-        type("xmpp", "user", "add", "alice@example.com", "--password-file", "/password");
+        runInside("xmpp", "user", "add", "alice@example.com", "--password-file", "/password");
         stop(node);
 
         List<String> withoutSystemd = inside;
         boolean booted = boot();
         if (booted) {
-            type("systemctl", "start", "trestle"); // The new unit stops the old node.
+            runInside("systemctl", "start", "trestle"); // The new unit stops the old node.
         }
-        type("dpkg", "--force-depends", "-i", "/trestle.deb");
+        runInside("dpkg", "--force-depends", "-i", "/trestle.deb");
         for (String file : List.of(
                 "man/man1/xmpp.1.gz",
                 "man/man5/trestle.conf.5.gz",
@@ -105,38 +105,38 @@ final class PackageIT {
         assertTrue(Files.exists(machine.resolve("usr/lib/trestle/conf/examples/nginx-jitsi.conf")));
         // With systemd, the node answers when the package is installed.
         Process again = booted ? null : start();
-        assertTrue(type("xmpp", "user", "list").contains("alice@example.com"));
+        assertTrue(runInside("xmpp", "user", "list").contains("alice@example.com"));
         aliceLogsIn();
         if (again != null) {
             stop(again);
         }
 
         if (booted) {
-            onlyANodeAmongOthersIsEmptied();
+            onlyAClusterMemberIsDrained();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
             staysDownWithAWrongOption("trestle", "trestle.conf");
         }
 
-        type("dpkg", "-r", "trestle");
+        runInside("dpkg", "-r", "trestle");
         assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "programs are gone");
         assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "data stays");
-        type("cp", "-a", "/var/lib/trestle", "/srv/its data");
-        type("dpkg", "-P", "trestle");
+        runInside("cp", "-a", "/var/lib/trestle", "/srv/its data");
+        runInside("dpkg", "-P", "trestle");
         assertFalse(Files.exists(machine.resolve("var/lib/trestle")));
         assertFalse(Files.exists(machine.resolve("etc/trestle")));
 
         inside = withoutSystemd;
-        theArchiveGoesOnWith("/srv/its data");
+        tarballRunsWithExistingData("/srv/its data");
     }
 
     /**
      * Runs the tarball from a path with a space, as a user who has no write access to it, no home directory and no
      * locale.
      */
-    private void theArchiveGoesOnWith(String data) throws IOException, InterruptedException {
+    private void tarballRunsWithExistingData(String data) throws IOException, InterruptedException {
         unpack(Files.createDirectories(machine.resolve("opt/an archive")));
-        type("chmod", "-R", "a=rX", "/opt/an archive");
-        type("chown", "-R", "nobody", data);
+        runInside("chmod", "-R", "a=rX", "/opt/an archive");
+        runInside("chown", "-R", "nobody", data);
         String program = "/opt/an archive/bin/trestle";
         Process node = start("nobody", "env", "-i", "PATH=/usr/bin:/bin", program, "run", "--node", data);
         aliceLogsIn();
@@ -179,32 +179,32 @@ final class PackageIT {
                 .start();
         closing.add(() -> client.destroyForcibly().waitFor());
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "alice is let in: " + read(heard),
                 () -> read(heard).contains("<success"));
     }
 
-    private void onlyANodeAmongOthersIsEmptied() throws IOException, InterruptedException {
+    private void onlyAClusterMemberIsDrained() throws IOException, InterruptedException {
         String refusal = "this node is alone";
-        String upgrade = type("journalctl", "--unit", "trestle");
+        String upgrade = runInside("journalctl", "--unit", "trestle");
         assertTrue(upgrade.contains(" stopped\n") && !upgrade.contains(refusal), upgrade);
 
         // The stub reports three voters to the unit. The node is really alone, so its refusal shows that a drain was
         // requested.
-        String status = type("xmpp", "cluster", "status", "--json");
+        String status = runInside("xmpp", "cluster", "status", "--json");
         Files.writeString(
                 machine.resolve("usr/lib/trestle/bin/xmpp"),
                 "#!/bin/sh\ncat <<'END'\n" + status.replace("\"voters\":1", "\"voters\":3") + "END\n");
-        type("systemctl", "restart", "trestle");
-        String restart = type("journalctl", "--unit", "trestle");
+        runInside("systemctl", "restart", "trestle");
+        String restart = runInside("journalctl", "--unit", "trestle");
         assertTrue(restart.contains(refusal), restart);
     }
 
     private void staysDownWithAWrongOption(String unit, String file) throws IOException, InterruptedException {
         Path configuration = Files.writeString(machine.resolve("etc/trestle").resolve(file), "trestle.lisen = 1\n");
-        type("chmod", "a+r", "/etc/trestle/" + file);
-        type("sh", "-c", "! systemctl restart " + unit);
-        assertEquals("failed\n", type("systemctl", "show", "--value", "--property", "SubState", unit));
+        runInside("chmod", "a+r", "/etc/trestle/" + file);
+        runInside("sh", "-c", "! systemctl restart " + unit);
+        assertEquals("failed\n", runInside("systemctl", "show", "--value", "--property", "SubState", unit));
         Files.delete(configuration);
     }
 
@@ -215,7 +215,7 @@ final class PackageIT {
         Files.deleteIfExists(machine.resolve("usr/sbin/policy-rc.d"));
         Path disk = Files.createDirectory(machine.resolveSibling("disk"));
         mount(disk, "--bind", machine.toString()); // A plain bind mount omits the nested mounts.
-        BootedMachine booted = BootedMachine.boot(disk, machine.resolveSibling("boot"));
+        SystemdContainer booted = SystemdContainer.boot(disk, machine.resolveSibling("boot"));
         if (booted == null) {
             return false;
         }
@@ -240,7 +240,7 @@ final class PackageIT {
                 .redirectOutput(log)
                 .start();
         closing.add(() -> node.destroyForcibly().waitFor());
-        Await.untilTrue(Await.SOON.multipliedBy(3), () -> "the node is ready; it says:\n" + read(log), () -> {
+        Await.untilTrue(Await.TIMEOUT.multipliedBy(3), () -> "the node is ready; it says:\n" + read(log), () -> {
             assertTrue(node.isAlive(), () -> read(log));
             return read(log).contains("READY");
         });

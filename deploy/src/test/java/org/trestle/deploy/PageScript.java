@@ -21,7 +21,7 @@ final class PageScript {
     private PageScript() {}
 
     /** An action that the test performs when the script requests it. */
-    interface Deed {
+    interface Action {
         void run() throws Exception;
     }
 
@@ -35,7 +35,7 @@ final class PageScript {
 
     /** Runs the script and returns the passed and failed steps, in order. */
     static List<String> run(
-            String script, Map<String, String> environment, Map<String, Deed> deeds, String... arguments)
+            String script, Map<String, String> environment, Map<String, Action> actions, String... arguments)
             throws Exception {
         List<String> command = new ArrayList<>(List.of("node", script));
         command.addAll(List.of(arguments));
@@ -48,11 +48,11 @@ final class PageScript {
         builder.environment().putAll(environment);
         Process browser = builder.start();
         List<String> steps = new ArrayList<>();
-        try (BufferedReader said =
+        try (BufferedReader output =
                 new BufferedReader(new InputStreamReader(browser.getInputStream(), StandardCharsets.UTF_8))) {
-            for (String line = said.readLine(); line != null; line = said.readLine()) {
+            for (String line = output.readLine(); line != null; line = output.readLine()) {
                 System.out.println(line);
-                Deed deed = deeds.get(line);
+                Action deed = actions.get(line);
                 if (deed != null) {
                     deed.run();
                     browser.outputWriter(StandardCharsets.UTF_8)

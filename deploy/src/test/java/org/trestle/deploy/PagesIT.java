@@ -32,7 +32,7 @@ final class PagesIT {
     }
 
     private static void addAdministrator(NodeProcess node) {
-        node.typeWith(
+        node.commandWithInput(
                 PASSWORD + "\n",
                 "xmpp",
                 "user",
@@ -48,9 +48,9 @@ final class PagesIT {
         NodeProcess node = cluster.node(1);
         node.start();
         node.awaitConsole();
-        node.type("xmpp", "domain", TestCluster.DOMAIN);
-        node.typeWith(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
-        node.typeWith("secret\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.commandWithInput(PASSWORD + "\n", "user", "add", "admin", "admin", "--password-file", "-");
+        node.commandWithInput("secret\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
         String resource = "<img src=x onerror=alert(1)>";
         try (TestClient alice = TestClient.login(node, "alice", "secret", resource)) {
             assertEquals(

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(400)
 final class PartitionIT {
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Namespaces network;
     private TestCluster cluster;
 
@@ -44,38 +44,38 @@ final class PartitionIT {
     }
 
     @Test
-    void theSideWithoutTheMajorityGoesSilentAndComesBack() throws Exception {
+    void minorityIsFencedAndRecovers() throws Exception {
         NodeProcess cutOff = cluster.leader();
         int number = cluster.nodes().indexOf(cutOff) + 1;
         List<NodeProcess> majority =
                 cluster.nodes().stream().filter(node -> node != cutOff).toList();
         try (TestClient before = TestClient.login(cutOff, "alice", "alice's password", "mobile")) {
             assertTrue(before.open());
-            network.cable(number, false);
-            NodeProcess next = cluster.leaderExcept(cutOff, Await.SOON);
+            network.setLinkUp(number, false);
+            NodeProcess next = cluster.leaderExcept(cutOff, Await.TIMEOUT);
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> cutOff + " fences itself: " + cluster.status(cutOff),
                     () -> cutOff.state().equals("NO QUORUM"));
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> cutOff + " says so: " + cluster.status(cutOff),
                     () -> cluster.status(cutOff).contains("1 of 3 up; needs 1 more"));
-            next.typeWith("x\n", "xmpp", "user", "add", "during@trestle.test", "--password-file", "-");
-            AdminSocket.Answer refused = AdminSocket.ask(
+            next.commandWithInput("x\n", "xmpp", "user", "add", "during@trestle.test", "--password-file", "-");
+            AdminSocket.Answer refused = AdminSocket.execute(
                     cutOff.directory(), "x\n", "xmpp", "user", "add", "minority@trestle.test", "--password-file", "-");
             assertTrue(refused != null && !refused.succeeded(), "the minority changes nothing: " + refused);
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> "the majority ends the sessions of the lost node",
                     () -> cluster.status(next).contains("2 of 3 up"));
             try (TestClient alice = TestClient.login(majority.get(0), "alice", "alice's password", "mobile");
                     TestClient bob = TestClient.login(majority.get(1), "bob", "bob's password", "desk")) {
                 bob.message(alice.jid(), "on this side");
                 alice.awaitBody("on this side");
-                network.cable(number, true);
-                cluster.awaitWhole();
-                cluster.awaitTold(cutOff, "lost its quorum");
+                network.setLinkUp(number, true);
+                cluster.awaitHealthy();
+                cluster.awaitJournalEntry(cutOff, "lost its quorum");
                 bob.message(alice.jid(), "after healing");
                 alice.awaitBody("after healing");
                 assertTrue(alice.open(), "the returning node takes nobody's Jid back");
@@ -92,22 +92,22 @@ final class PartitionIT {
     }
 
     @Test
-    void withNoMajorityAnywhereEverybodySaysSo() throws Exception {
+    void allIsolatedNodesReportNoQuorum() throws Exception {
         for (int node = 1; node <= 3; node++) {
-            network.cable(node, false);
+            network.setLinkUp(node, false);
         }
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> node + " fences itself: " + cluster.status(node),
                     () -> node.state().equals("NO QUORUM"));
         }
         for (int node = 1; node <= 3; node++) {
-            network.cable(node, true);
+            network.setLinkUp(node, true);
         }
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "no link that its node has given up stays open at the other one",
                 () -> links("sport") == links("dport"));
     }

@@ -83,13 +83,13 @@ final class QuickstartTest {
     void endsAtOnceWhenItIsInterrupted() throws Exception {
         Process quickstart = start("--base-port", "47122");
         BufferedReader out = quickstart.inputReader(UTF_8);
-        StringBuilder said = new StringBuilder();
+        StringBuilder output = new StringBuilder();
         String line = out.readLine();
         while (line != null && !line.startsWith("Ctrl-C ends")) {
-            said.append(line).append('\n');
+            output.append(line).append('\n');
             line = out.readLine();
         }
-        assertNotNull(line, said::toString);
+        assertNotNull(line, output::toString);
         long node = Long.parseLong(Files.readString(data.resolve("node1/pid")).strip());
 
         quickstart.toHandle().destroy(); // Send only the signal. Process.destroy would also close the output stream.
@@ -103,30 +103,30 @@ final class QuickstartTest {
     void endsWhatItHasStartedWhenANodeDoesNotJoin() throws Exception {
         program(root.resolve("deploy/target/trestle/bin/xmpp"), ALONE);
         Process quickstart = start("--base-port", "47132", "--detach");
-        String said = new String(quickstart.getInputStream().readAllBytes(), UTF_8);
-        assertEquals(1, quickstart.waitFor(), said);
-        assertTrue(said.contains("nobody is there"), said);
-        assertTrue(said.contains("node2 did not join; see its log"), said);
+        String output = new String(quickstart.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(1, quickstart.waitFor(), output);
+        assertTrue(output.contains("nobody is there"), output);
+        assertTrue(output.contains("node2 did not join; see its log"), output);
         for (int i = 1; i <= 3; i++) {
-            assertFalse(Files.exists(data.resolve("node" + i + "/pid")), said);
+            assertFalse(Files.exists(data.resolve("node" + i + "/pid")), output);
         }
     }
 
     /** After a reboot, the ID in a PID file can belong to any process, including a node of another quickstart. */
     @Test
     void leavesTheNodeOfAnotherDirectoryAlone() throws Exception {
-        Process stranger = new ProcessBuilder(
+        Process unauthenticated = new ProcessBuilder(
                         root.resolve("deploy/target/trestle/bin/trestle").toString(), "org.trestle", "/elsewhere/node1")
                 .start();
         Path node = Files.createDirectories(data.resolve("node1"));
-        Files.writeString(node.resolve("pid"), stranger.pid() + "\n");
+        Files.writeString(node.resolve("pid"), unauthenticated.pid() + "\n");
 
         assertEquals(0, start("--stop").waitFor());
 
-        assertTrue(stranger.isAlive());
+        assertTrue(unauthenticated.isAlive());
         assertFalse(Files.exists(node.resolve("pid")));
-        stranger.destroy();
-        stranger.waitFor();
+        unauthenticated.destroy();
+        unauthenticated.waitFor();
     }
 
     private Process start(String... options) throws IOException {

@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
@@ -53,7 +53,7 @@ final class RelayedCall implements AutoCloseable {
                     .value(AttributeType.REALM, realm)
                     .value(AttributeType.NONCE, value(challenge, AttributeType.NONCE))
                     .integrity(
-                            new Integrity(),
+                            new MessageIntegrity(),
                             LongTermKey.of(
                                     PasswordAlgorithm.MD5, user, new String(realm, StandardCharsets.UTF_8), password));
         }

@@ -21,11 +21,11 @@ final class ReleaseIT {
     private static final Path TARGET =
             NodeProcess.DISTRIBUTION.resolveSibling(".").normalize();
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Path folder;
 
     @BeforeEach
-    void look() throws IOException {
+    void requireRelease() throws IOException {
         assumeTrue(
                 Files.exists(TARGET.resolve("image")),
                 "skipped: there is no release to look at; \"mvn verify -Prelease\" makes one, as .ci/run does");
@@ -34,7 +34,7 @@ final class ReleaseIT {
     }
 
     @AfterEach
-    void forget() {
+    void cleanUp() {
         closing.close();
     }
 
@@ -50,9 +50,9 @@ final class ReleaseIT {
     }
 
     @Test
-    void isTheSameWhenItIsBuiltAgainByOthersInAnotherFolder() throws Exception {
+    void buildIsReproducible() throws Exception {
         assumeTrue(
-                Shell.tried("git", "rev-parse", "--show-toplevel").exit() == 0,
+                Shell.tryRun("git", "rev-parse", "--show-toplevel").exit() == 0,
                 "skipped: git does not know these sources, and says which they are");
         Path other = folder.resolve("another place");
         String others = "export TZ=Asia/Tokyo LC_ALL=C; exec \"$@\"";
@@ -95,9 +95,9 @@ final class ReleaseIT {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        closing.add(() -> Shell.tried(with(runc, "delete", "--force", name)));
+        closing.add(() -> Shell.tryRun(with(runc, "delete", "--force", name)));
 
-        Await.untilTrue(Await.SOON, () -> "the container is ready; it says:\n" + read(log), () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "the container is ready; it says:\n" + read(log), () -> {
             assertTrue(container.isAlive(), () -> read(log));
             return read(log).contains("READY");
         });

@@ -73,16 +73,16 @@ final class ReleasedDataIT {
         for (NodeProcess node : nodes) {
             node.awaitConsole();
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> node + " serves: " + node.tail(),
                     () -> node.state().matches("LEADER|FOLLOWER"));
         }
     }
 
-    private static void says(NodeProcess node, String command, String... words) {
-        String said = node.list(command.split(" "));
+    private static void assertOutputContains(NodeProcess node, String command, String... words) {
+        String output = node.list(command.split(" "));
         for (String word : words) {
-            assertTrue(said.contains(word), () -> node + "$ " + command + " lacks " + word + ":\n" + said);
+            assertTrue(output.contains(word), () -> node + "$ " + command + " lacks " + word + ":\n" + output);
         }
     }
 
@@ -90,13 +90,23 @@ final class ReleasedDataIT {
     void formatOne() throws Exception {
         open("data-b93d099.tar.gz");
         for (NodeProcess node : nodes) {
-            says(node, "xmpp multi_domain list", "second.test");
-            says(node, "xmpp user list", "alice@trestle.test", "bob@", "admin@", "carol@", "dave@", "erin@second.test");
-            says(node, "xmpp admin list", "admin@trestle.test");
-            says(node, "xmpp callbridge list --show-secrets", "cb1", "cb2", "cb3", "cms1", "kvgP1SRzWVabhiPVAb1");
-            says(node, "xmpp contact list", "abuse");
-            says(node, "xmpp", "trestle.test", "Max sessions per user : 7");
-            says(node, "turn credentials list", "expressway", "epoch 1", "epoch 2", "dave@trestle.test");
+            assertOutputContains(node, "xmpp multi_domain list", "second.test");
+            assertOutputContains(
+                    node,
+                    "xmpp user list",
+                    "alice@trestle.test",
+                    "bob@",
+                    "admin@",
+                    "carol@",
+                    "dave@",
+                    "erin@second.test");
+            assertOutputContains(node, "xmpp admin list", "admin@trestle.test");
+            assertOutputContains(
+                    node, "xmpp callbridge list --show-secrets", "cb1", "cb2", "cb3", "cms1", "kvgP1SRzWVabhiPVAb1");
+            assertOutputContains(node, "xmpp contact list", "abuse");
+            assertOutputContains(node, "xmpp", "trestle.test", "Max sessions per user : 7");
+            assertOutputContains(
+                    node, "turn credentials list", "expressway", "epoch 1", "epoch 2", "dave@trestle.test");
         }
         try (TestClient dave = TestClient.login(nodes.get(1), "dave", "dave-pw", "r")) {
             dave.awaitBody("wait for me — ünïcode");
@@ -119,7 +129,7 @@ final class ReleasedDataIT {
     @Test
     void featureLevelFour() throws Exception {
         open("data-f69d8dc0.tar.gz");
-        says(nodes.get(0), "dns", "pinned.example. 300 IN A 192.0.2.7");
+        assertOutputContains(nodes.get(0), "dns", "pinned.example. 300 IN A 192.0.2.7");
         for (NodeProcess node : nodes) {
             hasTheSettingsOfLevelFour(node);
         }
@@ -148,7 +158,7 @@ final class ReleasedDataIT {
     }
 
     private void hasTheSettingsOfLevelFour(NodeProcess node) throws Exception {
-        says(
+        assertOutputContains(
                 node,
                 "xmpp user list",
                 "admin@trestle.test (admin)",
@@ -157,12 +167,13 @@ final class ReleasedDataIT {
                 "carol@",
                 "dave@",
                 "focus@auth.meet.test");
-        says(node, "user list", "script (api)", "watcher (audit)");
-        says(node, "xmpp callbridge list --show-secrets", secret("cb1."), secret("cb2."), secret("cb3."));
-        says(node, "xmpp anonymous list", "open.test", "meet.test");
-        says(node, "xmpp muc list", "rooms.trestle.test", "conference.trestle.test: 1 room");
-        says(node, "xmpp jitsi status", "conference.meet.test", "my_app", "HS256");
-        says(node, "turn credentials list", "expressway", "epoch 1");
+        assertOutputContains(node, "user list", "script (api)", "watcher (audit)");
+        assertOutputContains(
+                node, "xmpp callbridge list --show-secrets", secret("cb1."), secret("cb2."), secret("cb3."));
+        assertOutputContains(node, "xmpp anonymous list", "open.test", "meet.test");
+        assertOutputContains(node, "xmpp muc list", "rooms.trestle.test", "conference.trestle.test: 1 room");
+        assertOutputContains(node, "xmpp jitsi status", "conference.meet.test", "my_app", "HS256");
+        assertOutputContains(node, "turn credentials list", "expressway", "epoch 1");
         assertContains(new WebApi(node, "script", "script-password").get("/api/v1/turnServers"), "192.0.2.9");
     }
 

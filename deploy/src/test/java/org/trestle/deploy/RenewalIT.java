@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 final class RenewalIT {
     private static final List<String> MADE = List.of("one", "two", "three");
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private Path directory;
     private NodeProcess node;
 
@@ -29,17 +29,18 @@ final class RenewalIT {
     void start() throws Exception {
         directory = Files.createTempDirectory("trestle-it-");
         int base = Ports.free(NodeProcess.PORTS, List.of("127.0.0.1"));
-        node = new NodeProcess(directory.resolve("n1"), "node1", "127.0.0.1", base, NodeProcess.HEARS_SIGHUP);
+        node = new NodeProcess(directory.resolve("n1"), "node1", "127.0.0.1", base, NodeProcess.RESTORE_SIGHUP);
         node.start();
         node.awaitConsole();
-        node.type("xmpp", "domain", TestCluster.DOMAIN);
-        node.typeWith("alice's\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
+        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.commandWithInput(
+                "alice's\n", "xmpp", "user", "add", "alice@" + TestCluster.DOMAIN, "--password-file", "-");
         for (String name : MADE) {
-            node.type("pki", "selfsigned", name, "CN:" + TestCluster.DOMAIN, "OU:" + name);
+            node.command("pki", "selfsigned", name, "CN:" + TestCluster.DOMAIN, "OU:" + name);
         }
         renew("one", "one");
         node.stop();
-        node.with("trestle.tls " + files() + "\ntrestle.turn.tls " + files());
+        node.configure("trestle.tls " + files() + "\ntrestle.turn.tls " + files());
         node.start();
         node.awaitConsole();
     }
@@ -69,15 +70,16 @@ final class RenewalIT {
         assertShown("one");
         renew("two", "two");
         node.hangUp();
-        node.awaitLogged("certificate files reloaded", Await.SOON);
+        node.awaitLogged("certificate files reloaded", Await.TIMEOUT);
         assertShown("two");
 
         renew("two", "three");
-        node.awaitLogged("the node's certificate was not replaced: the key .*live.key does not belong to", Await.SOON);
+        node.awaitLogged(
+                "the node's certificate was not replaced: the key .*live.key does not belong to", Await.TIMEOUT);
         assertShown("two");
-        assertTrue(node.type("xmpp", "alarms").contains("the node's certificate is not renewed"));
+        assertTrue(node.command("xmpp", "alarms").contains("the node's certificate is not renewed"));
         renew("three", "three");
-        Await.untilTrue(Await.SOON, () -> "the third one is shown", () -> isShown("three"));
+        Await.untilTrue(Await.TIMEOUT, () -> "the third one is shown", () -> isShown("three"));
 
         alice.message(alice.jid(), "still here");
         alice.awaitBody("still here");
@@ -85,7 +87,7 @@ final class RenewalIT {
     }
 
     @Test
-    void soDoesTheRelayAlone() throws Exception {
+    void standaloneRelayReloadsItsCertificate() throws Exception {
         try (TurnProcess relay = TurnProcess.start(directory, "trestle.turn.tls " + files())) {
             assertEquals("one", shown(relay.tlsPort(), "stun.turn"));
             renew("two", "two");

@@ -63,13 +63,13 @@ final class RestartIT {
         startAll();
         assertEquals(users, users());
         assertEquals(identity, identity(cluster.node(2)), "a node's identity is kept with its log");
-        cluster.awaitTold(leader, "was killed");
+        cluster.awaitJournalEntry(leader, "was killed");
         works();
     }
 
     @Test
     @Order(2)
-    void stoppingAllNodesInOrderLosesNothing() throws Exception {
+    void stoppingAllNodesLosesNothing() throws Exception {
         List<String> users = users();
         try (TestClient alice = TestClient.login(cluster.node(3), "alice", "alice's password", "last")) {
             cluster.node(1).stop();
@@ -86,11 +86,11 @@ final class RestartIT {
         }
         startAll();
         assertEquals(users, users());
-        cluster.awaitTold(cluster.node(1), "shut down gracefully");
+        cluster.awaitJournalEntry(cluster.node(1), "shut down gracefully");
         works();
         try (TestClient bob = TestClient.login(cluster.node(1), "bob", "bob's password", "r")) {
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> "bob has it: " + bob.ids(),
                     () -> bob.ids().contains("taken over"));
         }
@@ -108,11 +108,11 @@ final class RestartIT {
                     .append(i)
                     .append('\n');
         }
-        String report = cluster.node(2).typeWith(csv.toString(), "xmpp", "user", "import", "-");
+        String report = cluster.node(2).commandWithInput(csv.toString(), "xmpp", "user", "import", "-");
         assertTrue(report.contains(Integer.toString(USERS)), report);
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> node + " knows all",
                     () -> node.list("xmpp", "user", "list")
                                     .lines()
@@ -134,13 +134,13 @@ final class RestartIT {
         TestCluster.delete(wiped.directory());
         Files.createDirectories(wiped.directory());
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "the others see it down: " + cluster.status(member),
                 () -> cluster.status(member).contains("2 of 3 up"));
         wiped.start();
         wiped.awaitConsole();
         cluster.join(wiped, member);
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         assertNotEquals(before, identity(wiped), "an identity does not outlive its log");
         for (NodeProcess node : cluster.nodes()) {
             List<String> peers = TestCluster.peers(cluster.status(node));
@@ -156,7 +156,7 @@ final class RestartIT {
             node.start();
         }
         cluster.nodes().forEach(NodeProcess::awaitConsole);
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
     }
 
     /** Returns the files in a stopped node's directory that are accessible to users other than the owner. */
@@ -190,7 +190,7 @@ final class RestartIT {
     }
 
     private static String identity(NodeProcess node) {
-        Matcher self = SELF.matcher(node.type("xmpp", "cluster", "status", "--json"));
+        Matcher self = SELF.matcher(node.command("xmpp", "cluster", "status", "--json"));
         assertTrue(self.find());
         return self.group(1);
     }

@@ -3,39 +3,39 @@ package org.trestle.deploy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.trestle.deploy.bridge.Visitor;
-import org.trestle.deploy.history.Event.What;
+import org.trestle.deploy.bridge.RoomVisitor;
+import org.trestle.deploy.history.HistoryEvent.Type;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Rolls a running cluster back to a backup, after {@code leaver} has left a room and {@code joiner} has joined it. */
-record Rollback(Visitor leaver, Visitor joiner, Path directory, HistoryFile history) {
+record Rollback(RoomVisitor leaver, RoomVisitor joiner, Path directory, HistoryFile history) {
 
     void run(NodeProcess node) throws IOException, InterruptedException {
         join(leaver);
         Path file = directory.resolve("history.bak");
         Files.deleteIfExists(file);
-        history.write("director", node.name(), What.BACKS_UP);
+        history.write("director", node.name(), Type.BACKS_UP);
         backup(node, "snapshot", file);
         leave(leaver);
         join(joiner);
-        history.write("director", node.name(), What.ROLLS_BACK);
+        history.write("director", node.name(), Type.ROLLS_BACK);
         backup(node, "rollback --force", file);
-        history.write("director", node.name(), What.ROLLED_BACK);
+        history.write("director", node.name(), Type.ROLLED_BACK);
     }
 
     void finish() {
         leave(joiner);
     }
 
-    private static void join(Visitor visitor) {
+    private static void join(RoomVisitor visitor) {
         visitor.join();
-        Await.untilTrue(Await.SOON, () -> "the visitor reads the room", visitor::isReading);
+        Await.untilTrue(Await.TIMEOUT, () -> "the visitor reads the room", visitor::isReading);
     }
 
-    private static void leave(Visitor visitor) {
+    private static void leave(RoomVisitor visitor) {
         visitor.leave();
         long now = System.nanoTime();
-        Await.untilTrue(Await.SOON, () -> "the visitor has left", () -> visitor.isAcknowledgedSince(now));
+        Await.untilTrue(Await.TIMEOUT, () -> "the visitor has left", () -> visitor.isAcknowledgedSince(now));
     }
 
     /** Runs in {@link #directory}, because a rollback saves the previous state in its working directory. */

@@ -23,14 +23,14 @@ import org.junit.jupiter.api.Timeout;
 final class RollingIT {
     private static final int TRY_ALTERNATE = 300;
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private TestCluster cluster;
 
     @BeforeEach
     void form() throws Exception {
         cluster = closing.add(TestCluster.onLoopback());
         cluster.form();
-        cluster.node(1).type("turn", "credentials", "caller", "secret", "trestle");
+        cluster.node(1).command("turn", "credentials", "caller", "secret", "trestle");
     }
 
     @AfterEach
@@ -40,24 +40,24 @@ final class RollingIT {
 
     @Test
     void aRollingRestartLosesNothing() throws Exception {
-        Talk talk = closing.add(new Talk(cluster));
+        RestartTraffic talk = closing.add(new RestartTraffic(cluster));
         for (NodeProcess node : cluster.nodes()) {
             sendsNewCallsToAnotherRelay(node);
             refusesClients(node);
             talk.restart(node);
         }
-        talk.losesNothing("a rolling restart");
+        talk.assertNothingLost("a rolling restart");
     }
 
     private void refusesClients(NodeProcess node) throws Exception {
         assertThrows(ConnectException.class, () -> new Socket(node.address(), node.clientPort()).close());
         assertThrows(ConnectException.class, () -> new Socket(node.address(), node.componentPort()).close());
         try (Socket shared = new Socket(node.address(), node.sharedPort())) {
-            shared.setSoTimeout((int) Await.SOON.toMillis());
+            shared.setSoTimeout((int) Await.TIMEOUT.toMillis());
             shared.getOutputStream().write('<');
             assertEquals(-1, shared.getInputStream().read(), "the shared port closes without a stream error");
         }
-        AdminSocket.Answer doctor = node.ask("doctor");
+        AdminSocket.Answer doctor = node.tryCommand("doctor");
         assertNotNull(doctor);
         assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall is blamed: " + doctor.text());
     }
@@ -66,8 +66,8 @@ final class RollingIT {
     private void sendsNewCallsToAnotherRelay(NodeProcess node) throws Exception {
         try (RelayedCall call = RelayedCall.open(node, "caller", "secret")) {
             assertEquals(0, call.code());
-            String told = node.type("node", "drain", "--json");
-            assertTrue(told.contains("\"draining\":true") && told.contains("\"allocations\":1"), told);
+            String received = node.command("node", "drain", "--json");
+            assertTrue(received.contains("\"draining\":true") && received.contains("\"allocations\":1"), received);
             try (RelayedCall another = RelayedCall.open(node, "caller", "secret")) {
                 assertEquals(TRY_ALTERNATE, another.code());
                 InetSocketAddress alternate = another.alternate();

@@ -32,8 +32,8 @@ final class ScriptsTest {
         Process shellcheck =
                 new ProcessBuilder(command).redirectErrorStream(true).start();
 
-        String said = new String(shellcheck.getInputStream().readAllBytes(), UTF_8);
-        assertEquals("", said);
+        String output = new String(shellcheck.getInputStream().readAllBytes(), UTF_8);
+        assertEquals("", output);
         assertEquals(0, shellcheck.waitFor());
     }
 

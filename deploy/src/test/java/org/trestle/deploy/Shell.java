@@ -15,14 +15,14 @@ final class Shell {
 
     /** Runs a program that must succeed, and returns its output. */
     static String run(String... command) throws IOException, InterruptedException {
-        Result result = tried(command);
+        Result result = tryRun(command);
         if (result.exit() != 0) {
             throw new IOException(String.join(" ", command) + " exits with " + result.exit() + ": " + result.text());
         }
         return result.text();
     }
 
-    static Result tried(String... command) throws IOException, InterruptedException {
+    static Result tryRun(String... command) throws IOException, InterruptedException {
         Process process =
                 new ProcessBuilder(List.of(command)).redirectErrorStream(true).start();
         process.getOutputStream().close();

@@ -19,7 +19,7 @@ public final class SinttestConnection extends XMPPTCPConnection {
     /** The framework creates its connections on the thread that runs the tests. */
     private final Thread tests = Thread.currentThread();
 
-    private volatile @Nullable Presence beingTold;
+    private volatile @Nullable Presence dispatching;
 
     public SinttestConnection(XMPPTCPConnectionConfiguration configuration) {
         super(configuration);
@@ -27,11 +27,11 @@ public final class SinttestConnection extends XMPPTCPConnection {
 
     @Override
     protected void invokeStanzaCollectorsAndNotifyRecvListeners(Stanza stanza) {
-        beingTold = stanza instanceof Presence presence && presence.getFrom() != null ? presence : null;
+        dispatching = stanza instanceof Presence presence && presence.getFrom() != null ? presence : null;
         try {
             super.invokeStanzaCollectorsAndNotifyRecvListeners(stanza);
         } finally {
-            beingTold = null;
+            dispatching = null;
         }
     }
 
@@ -39,7 +39,7 @@ public final class SinttestConnection extends XMPPTCPConnection {
     @Override
     public void removeStanzaCollector(StanzaCollector collector) {
         super.removeStanzaCollector(collector);
-        Presence answer = beingTold;
+        Presence answer = dispatching;
         StanzaFilter awaited = collector.getStanzaFilter();
         if (answer == null || !tests.equals(Thread.currentThread()) || awaited == null || !awaited.accept(answer)) {
             return;
@@ -50,7 +50,7 @@ public final class SinttestConnection extends XMPPTCPConnection {
         }
         Object room = MultiUserChatManager.getInstanceFor(this).getMultiUserChat(from);
         try {
-            while (answer.equals(beingTold)) {
+            while (answer.equals(dispatching)) {
                 // Waiting releases these two locks, which the test may hold, to the reader and the listeners.
                 synchronized (collector) {
                     collector.wait(1);

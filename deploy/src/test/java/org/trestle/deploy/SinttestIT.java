@@ -63,7 +63,7 @@ final class SinttestIT {
         cluster = TestCluster.of(5222, i -> NETWORK + i, i -> List.of());
         cluster.form();
         cluster.node(2)
-                .typeWith(
+                .commandWithInput(
                         PASSWORD + "\n",
                         "xmpp",
                         "user",

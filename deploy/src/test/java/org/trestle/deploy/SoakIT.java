@@ -26,8 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.bridge.BridgeTraffic;
-import org.trestle.deploy.bridge.Exchange;
-import org.trestle.deploy.bridge.Writes;
+import org.trestle.deploy.bridge.MessageFlow;
+import org.trestle.deploy.bridge.OperatorWrites;
 
 /**
  * Runs user, call bridge and operator traffic while nodes are stopped, killed, paused and partitioned. The nodes have
@@ -42,16 +42,16 @@ final class SoakIT {
     /** Overrides the longer timeouts of {@link NodeProcess}. */
     private static final String DEFAULTS = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
-    private final Closing closing = new Closing();
-    private final Letters letters = new Letters();
-    private final List<Correspondent> people = new ArrayList<>();
-    private final Map<Mishap, List<Long>> recoveries = new EnumMap<>(Mishap.class);
+    private final TestResources closing = new TestResources();
+    private final MessageTracker letters = new MessageTracker();
+    private final List<ChatTrafficClient> people = new ArrayList<>();
+    private final Map<SoakFault, List<Long>> recoveries = new EnumMap<>(SoakFault.class);
     private final long seed = Long.getLong("trestle.seed", System.nanoTime());
     private final Random random = new Random(seed);
     private TestCluster cluster;
     private Namespaces network;
     private BridgeTraffic bridges;
-    private Writes writes;
+    private OperatorWrites writes;
 
     @BeforeEach
     void form() throws Exception {
@@ -62,7 +62,7 @@ final class SoakIT {
         }
         cluster = closing.add(TestCluster.of(5222, network::address, network::wrapper));
         if (!Boolean.getBoolean("trestle.patient")) {
-            cluster.nodes().forEach(node -> node.with(DEFAULTS));
+            cluster.nodes().forEach(node -> node.configure(DEFAULTS));
         }
         // The nodes run for only a minute or two, so the optimizing compiler would cost more than it saves.
         cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1"));
@@ -77,7 +77,7 @@ final class SoakIT {
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();
         bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
-        writes = new Writes(
+        writes = new OperatorWrites(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(WRITES_MILLIS));
     }
 
@@ -88,60 +88,61 @@ final class SoakIT {
 
     @Test
     void aMajorityAlwaysServesAndNothingThatWasAcknowledgedIsLost() throws Exception {
-        int times = Integer.getInteger("trestle.times", Mishap.values().length);
+        int times = Integer.getInteger("trestle.times", SoakFault.values().length);
         long end = System.nanoTime()
                 + Duration.ofMinutes(Long.getLong("trestle.minutes", 0)).toNanos();
         System.out.println("soak: seed " + seed);
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         closing.add(timer::shutdownNow);
         for (int i = 0; i < PEOPLE; i++) {
-            people.add(closing.add(new Correspondent("person" + i, "password of " + i, cluster.nodes(), i, letters)));
+            people.add(
+                    closing.add(new ChatTrafficClient("person" + i, "password of " + i, cluster.nodes(), i, letters)));
         }
-        timer.scheduleAtFixedRate(this::correspond, 0, EVERY_MILLIS / PEOPLE, TimeUnit.MILLISECONDS);
+        timer.scheduleAtFixedRate(this::sendRandomMessage, 0, EVERY_MILLIS / PEOPLE, TimeUnit.MILLISECONDS);
         bridges.connect();
         bridges.send(EVERY_MILLIS);
         writes.start();
-        List<Mishap> kinds = kinds();
+        List<SoakFault> kinds = kinds();
         int happened = 0;
         while (happened < times || System.nanoTime() < end) {
-            happen(kinds.get(happened++ % kinds.size()));
+            applyFault(kinds.get(happened++ % kinds.size()));
         }
         bridges.stopSending();
         writes.stop();
         timer.shutdown();
         assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         settle();
         report(happened);
     }
 
-    private static List<Mishap> kinds() {
+    private static List<SoakFault> kinds() {
         String only = System.getProperty("trestle.only");
         return only == null
-                ? List.of(Mishap.values())
+                ? List.of(SoakFault.values())
                 : Stream.of(only.split(",", -1))
                         .map(word ->
-                                Mishap.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_')))
+                                SoakFault.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_')))
                         .toList();
     }
 
-    private void correspond() {
+    private void sendRandomMessage() {
         people.get(random.nextInt(PEOPLE)).write("person" + random.nextInt(PEOPLE));
     }
 
-    private void happen(Mishap mishap) throws IOException, InterruptedException {
-        Mishap.Scene scene = new Mishap.Scene(cluster, network, letters, random);
-        mishap.happen(scene);
+    private void applyFault(SoakFault mishap) throws IOException, InterruptedException {
+        SoakFault.Environment scene = new SoakFault.Environment(cluster, network, letters, random);
+        mishap.apply(scene);
         long begun = System.nanoTime();
         scene.awaitServing(cluster.nodes());
-        cluster.awaitWhole();
+        cluster.awaitHealthy();
         long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
         recoveries.computeIfAbsent(mishap, first -> new ArrayList<>()).add(millis);
-        Letters.Count count = letters.count();
+        MessageTracker.Count count = letters.count();
         System.out.printf(
                 Locale.ROOT,
                 "soak: %s; whole again after %d ms; messages so far %d, not accounted for yet %d%n",
-                mishap.words(),
+                mishap.description(),
                 millis,
                 count.written(),
                 count.missing());
@@ -150,10 +151,11 @@ final class SoakIT {
 
     /** Waits until all users have reconnected and received their pending messages. */
     private void settle() {
-        Await.untilTrue(Await.SOON, () -> "all are back", () -> people.stream().allMatch(Correspondent::ready));
-        long end = System.nanoTime() + Await.SOON.toNanos() / 2;
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT, () -> "all are back", () -> people.stream().allMatch(ChatTrafficClient::ready));
+        long end = System.nanoTime() + Await.TIMEOUT.toNanos() / 2;
+        Await.untilTrue(
+                Await.TIMEOUT,
                 () -> "messages have arrived",
                 () -> letters.count().missing() == 0 || System.nanoTime() > end);
     }
@@ -182,24 +184,27 @@ final class SoakIT {
     }
 
     private void report(int happened) throws IOException {
-        Letters.Count count = letters.count();
-        List<Letters.Letter> missing = letters.missing();
+        MessageTracker.Count count = letters.count();
+        List<MessageTracker.TrackedMessage> missing = letters.missing();
         missing.forEach(letter -> System.out.println("soak: lost: " + letter));
-        List<Letters.Letter> avoidable =
-                missing.stream().filter(Letters.Letter::isAvoidable).toList();
-        long sent = bridges.exchanges().stream().mapToLong(Exchange::sent).sum();
-        long delivered =
-                bridges.exchanges().stream().mapToLong(Exchange::deliveredCount).sum();
-        long returned =
-                bridges.exchanges().stream().mapToLong(Exchange::returnedCount).sum();
-        long lost = bridges.exchanges().stream().mapToLong(Exchange::lost).sum();
+        List<MessageTracker.TrackedMessage> avoidable = missing.stream()
+                .filter(MessageTracker.TrackedMessage::isAvoidable)
+                .toList();
+        long sent = bridges.exchanges().stream().mapToLong(MessageFlow::sent).sum();
+        long delivered = bridges.exchanges().stream()
+                .mapToLong(MessageFlow::deliveredCount)
+                .sum();
+        long returned = bridges.exchanges().stream()
+                .mapToLong(MessageFlow::returnedCount)
+                .sum();
+        long lost = bridges.exchanges().stream().mapToLong(MessageFlow::lost).sum();
         StringBuilder text = new StringBuilder();
         text.append("| fault | count | recovery time, median | worst |\n|---|---|---|---|\n");
         recoveries.forEach((mishap, times) -> {
             List<Long> sorted = times.stream().sorted().toList();
             text.append("| %s | %d | %d ms | %d ms |%n"
                     .formatted(
-                            mishap.words(),
+                            mishap.description(),
                             sorted.size(),
                             sorted.get(sorted.size() / 2),
                             sorted.get(sorted.size() - 1)));
@@ -212,7 +217,7 @@ final class SoakIT {
                         count.acknowledged(),
                         count.delivered(),
                         count.returned(),
-                        count.twice(),
+                        count.duplicates(),
                         missing.size() - avoidable.size(),
                         avoidable.size()));
         text.append("| stanzas between bridges | %d | none | %d | %d | | %d | |%n"

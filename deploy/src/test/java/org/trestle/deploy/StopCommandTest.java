@@ -38,7 +38,7 @@ final class StopCommandTest {
                 .replace("$$", "$")
                 .replace("/usr/lib/trestle/bin", bin.toString());
 
-        String output = Shell.tried(
+        String output = Shell.tryRun(
                         "env", "MAINPID=" + pid, "PATH=" + bin + ":" + System.getenv("PATH"), "sh", "-c", command)
                 .text();
         assertEquals(expected, String.join(", ", output.lines().toList()));

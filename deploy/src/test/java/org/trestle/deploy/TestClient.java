@@ -143,7 +143,7 @@ final class TestClient implements AutoCloseable {
     void awaitSubscribedBothWays(BareJid contact) throws Exception {
         Roster roster = roster();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> contact + " is subscribed both ways in the roster of " + user() + ": " + roster.getEntry(contact),
                 () -> {
                     RosterEntry entry = roster.getEntry(contact);
@@ -154,7 +154,7 @@ final class TestClient implements AutoCloseable {
     void awaitAvailable(BareJid contact) throws Exception {
         Roster roster = roster();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> contact + " is available for " + user(),
                 () -> roster.getPresence(contact).isAvailable());
     }
@@ -198,7 +198,7 @@ final class TestClient implements AutoCloseable {
 
     <T extends Stanza> T await(String what, Class<T> kind, Predicate<T> wanted) {
         return Await.until(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> user() + " receives " + what + "; it has " + received,
                 () -> received.stream()
                         .filter(kind::isInstance)

@@ -63,26 +63,26 @@ final class TestCluster implements AutoCloseable {
             node.start();
         }
         nodes.forEach(NodeProcess::awaitConsole);
-        node(1).type("xmpp", "domain", DOMAIN);
-        node(1).type("xmpp", "cluster", "initialize");
+        node(1).command("xmpp", "domain", DOMAIN);
+        node(1).command("xmpp", "cluster", "initialize");
         join(node(2), node(1));
         join(node(3), node(1));
-        awaitWhole();
+        awaitHealthy();
     }
 
     void join(NodeProcess newcomer, NodeProcess member, String... options) {
-        Matcher token = TOKEN.matcher(member.type("xmpp", "cluster", "invite"));
+        Matcher token = TOKEN.matcher(member.command("xmpp", "cluster", "invite"));
         if (!token.find()) {
             throw new AssertionError("no token in the answer to invite");
         }
         String target = member.address() + ":" + member.clusterPort();
         List<String> words = new ArrayList<>(List.of("xmpp", "cluster", "join", target, token.group()));
         words.addAll(List.of(options));
-        newcomer.type(words.toArray(String[]::new));
+        newcomer.command(words.toArray(String[]::new));
     }
 
     /** Waits until every node is ready and reports three of three nodes up, three peers and a leader. */
-    void awaitWhole() {
+    void awaitHealthy() {
         for (NodeProcess node : nodes) {
             Await.untilTrue(LIMIT, () -> node + " sees three: " + status(node) + node.tail(), () -> {
                 String status = status(node);
@@ -100,7 +100,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     String status(NodeProcess node) {
-        AdminSocket.Answer answer = node.ask("xmpp", "cluster", "status");
+        AdminSocket.Answer answer = node.tryCommand("xmpp", "cluster", "status");
         return answer == null ? "no answer" : answer.text();
     }
 
@@ -108,13 +108,15 @@ final class TestCluster implements AutoCloseable {
      * Waits until {@code xmpp cluster journal} on every node reports how {@code node} ended, in the line of its term or
      * in a separate line.
      */
-    void awaitTold(NodeProcess node, String end) {
-        Pattern told = Pattern.compile("(?m)^(term \\d+  " + node + " led from .*; it|  \\S+  " + node + ") " + end);
+    void awaitJournalEntry(NodeProcess node, String end) {
+        Pattern received =
+                Pattern.compile("(?m)^(term \\d+  " + node + " led from .*; it|  \\S+  " + node + ") " + end);
         for (NodeProcess each : nodes) {
             Await.untilTrue(
                     LIMIT,
-                    () -> each + " tells " + told + ": " + each.type("xmpp", "cluster", "journal"),
-                    () -> told.matcher(each.type("xmpp", "cluster", "journal")).find());
+                    () -> each + " tells " + received + ": " + each.command("xmpp", "cluster", "journal"),
+                    () -> received.matcher(each.command("xmpp", "cluster", "journal"))
+                            .find());
         }
     }
 
@@ -149,12 +151,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     void addUser(String name, String password) {
-        node(2).typeWith(password + "\n", "xmpp", "user", "add", name + "@" + DOMAIN, "--password-file", "-");
+        node(2).commandWithInput(password + "\n", "xmpp", "user", "add", name + "@" + DOMAIN, "--password-file", "-");
     }
 
     /** Adds a call bridge and returns its secret. */
     String addBridge(String name) {
-        Matcher secret = SECRET.matcher(node(3).type("xmpp", "callbridge", "add", name));
+        Matcher secret = SECRET.matcher(node(3).command("xmpp", "callbridge", "add", name));
         if (!secret.find()) {
             throw new AssertionError("no secret in the answer to callbridge add");
         }

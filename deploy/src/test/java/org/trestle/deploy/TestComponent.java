@@ -34,7 +34,7 @@ final class TestComponent implements AutoCloseable {
             String text) {
 
         /** Returns whether this is a service discovery (XEP-0030) or similar query. */
-        boolean asksWhatItIs() {
+        boolean isDiscoveryQuery() {
             return name.equals("iq") && "get".equals(type) && firstChild.equals("query");
         }
     }
@@ -102,7 +102,7 @@ final class TestComponent implements AutoCloseable {
 
     Received await(String what, Predicate<Received> wanted) {
         return Await.until(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> domain + " receives " + what + "; it has " + received,
                 () -> received.stream().filter(wanted).findFirst().orElse(null));
     }
@@ -139,7 +139,7 @@ final class TestComponent implements AutoCloseable {
                         ended.complete(stanza.firstChild() + ": " + stanza.text());
                         return;
                     }
-                    if (stanza.asksWhatItIs()) {
+                    if (stanza.isDiscoveryQuery()) {
                         answer(stanza);
                     } else {
                         received.add(stanza);

@@ -63,7 +63,7 @@ final class TurnProcess implements AutoCloseable {
                 """.formatted(ipv6 ? ", \"::1\"" : "", port, port + 1, relayed, relayed + 199, USER, PASSWORD, KEY)
                         + more
                         + "\n");
-        List<String> command = new ArrayList<>(NodeProcess.HEARS_SIGHUP);
+        List<String> command = new ArrayList<>(NodeProcess.RESTORE_SIGHUP);
         command.addAll(List.of(
                 NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(), "turn", "--config", config.toString()));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);

@@ -41,7 +41,7 @@ final class TurnStrangersIT {
     @Test
     void oneConnectionGetsOneHandshake() throws Exception {
         SSLContext context = SSLContext.getInstance("TLSv1.2");
-        context.init(null, new TrustManager[] {new Everybody()}, null);
+        context.init(null, new TrustManager[] {new TrustAll()}, null);
         try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", relay.tlsPort())) {
             socket.setSoTimeout(LIMIT_MILLIS);
             socket.setEnabledProtocols(new String[] {"TLSv1.2"});
@@ -64,7 +64,7 @@ final class TurnStrangersIT {
         return ByteBuffer.wrap(answer).getShort();
     }
 
-    private static final class Everybody implements X509TrustManager {
+    private static final class TrustAll implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String kind) {}
 

@@ -98,10 +98,10 @@ final class TurnutilsIT {
                                 () -> run(client(mode, TurnProcess.USER, TurnProcess.PASSWORD)), threads));
             }
             for (var mode : running.entrySet()) {
-                String said = mode.getValue().get(2 * LIMIT_SECONDS, TimeUnit.SECONDS);
+                String output = mode.getValue().get(2 * LIMIT_SECONDS, TimeUnit.SECONDS);
                 assertTrue(
-                        said.contains("Total lost packets 0 "),
-                        () -> "[" + mode.getKey() + "]\n" + said + "\n" + relay.output());
+                        output.contains("Total lost packets 0 "),
+                        () -> "[" + mode.getKey() + "]\n" + output + "\n" + relay.output());
             }
         } finally {
             threads.shutdownNow();
@@ -112,12 +112,12 @@ final class TurnutilsIT {
     @Test
     void speaksDtls() throws Exception {
         Programs.need("openssl");
-        String said = run(List.of("openssl", "s_client", "-dtls1_2", "-connect", "127.0.0.1:" + relay.tlsPort()));
-        assertTrue(said.contains("DTLSv1.2"), () -> said + "\n" + relay.output());
+        String output = run(List.of("openssl", "s_client", "-dtls1_2", "-connect", "127.0.0.1:" + relay.tlsPort()));
+        assertTrue(output.contains("DTLSv1.2"), () -> output + "\n" + relay.output());
     }
 
     @Test
-    void refusesAndTellsTheOperatorWhy() throws Exception {
+    void logsTheReasonForRefusals() throws Exception {
         String wrong = run(client("", TurnProcess.USER, "wrong"));
         assertFalse(wrong.contains("Total lost packets 0 "), wrong);
         relay.awaitLogged("user=\"bench\" cause=wrong-password code=401");
@@ -133,7 +133,7 @@ final class TurnutilsIT {
     }
 
     private static void assertBindingIsAnswered() throws Exception {
-        String said = run(List.of(BINDING, "-p", Integer.toString(relay.port()), "127.0.0.1"));
-        assertTrue(said.contains("reflexive addr: 127.0.0.1"), () -> said + "\n" + relay.output());
+        String output = run(List.of(BINDING, "-p", Integer.toString(relay.port()), "127.0.0.1"));
+        assertTrue(output.contains("reflexive addr: 127.0.0.1"), () -> output + "\n" + relay.output());
     }
 }

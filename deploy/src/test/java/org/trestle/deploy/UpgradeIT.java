@@ -25,14 +25,14 @@ final class UpgradeIT {
     private static final Pattern LOOKS =
             Pattern.compile("\\{\"words\":\"([^\"]+)\",\"summary\":\"[^\"]*\",\"right\":\"look\",\"arguments\":\\[]");
 
-    private final Closing closing = new Closing();
+    private final TestResources closing = new TestResources();
     private TestCluster cluster;
 
     @BeforeEach
     void form() throws Exception {
         cluster = closing.add(TestCluster.onLoopback());
         for (NodeProcess node : cluster.nodes()) {
-            node.runs(LastRelease.distribution());
+            node.useDistribution(LastRelease.distribution());
         }
         cluster.form();
     }
@@ -43,7 +43,7 @@ final class UpgradeIT {
     }
 
     @Test
-    void anUpgradeLosesNothingAndBringsWhatIsNew() throws Exception {
+    void upgradeLosesNothingAndEnablesNewCommands() throws Exception {
         cluster.addUser("dave", "dave");
         cluster.addUser("erin", "erin");
         try (TestClient erin = TestClient.login(cluster.node(1), "erin", "erin", "r")) {
@@ -55,31 +55,31 @@ final class UpgradeIT {
             room.sendConfigurationForm(form);
             room.changeSubject("stays");
         }
-        Set<String> before = looks(cluster.node(1));
-        Talk talk = closing.add(new Talk(cluster));
+        Set<String> before = readOnlyCommands(cluster.node(1));
+        RestartTraffic talk = closing.add(new RestartTraffic(cluster));
 
         for (NodeProcess node : cluster.nodes()) {
-            node.runs(NodeProcess.DISTRIBUTION);
+            node.useDistribution(NodeProcess.DISTRIBUTION);
             talk.restart(node);
         }
 
-        talk.losesNothing("an upgrade");
+        talk.assertNothingLost("an upgrade");
         try (TestClient dave = TestClient.login(cluster.node(3), "dave", "dave", "r")) {
             dave.awaitBody("from before the upgrade");
             MultiUserChat room = room(dave);
             room.join(Resourcepart.from("dave"));
             Await.untilTrue(
-                    Await.SOON,
+                    Await.TIMEOUT,
                     () -> "the room is as it was: " + room.getSubject(),
                     () -> "stays".equals(room.getSubject()));
         }
         for (NodeProcess node : cluster.nodes()) {
-            Set<String> now = looks(node);
+            Set<String> now = readOnlyCommands(node);
             assertTrue(now.containsAll(before), () -> "what the last release answered, this one does: " + before);
             now.removeAll(before);
             now.removeIf(command -> command.endsWith(" follow")); // This command never exits.
             System.out.println(node + " answers what is new: " + now);
-            now.forEach(command -> assertFalse(node.type(command.split(" ")).isEmpty(), command));
+            now.forEach(command -> assertFalse(node.command(command.split(" ")).isEmpty(), command));
         }
     }
 
@@ -89,8 +89,8 @@ final class UpgradeIT {
     }
 
     /** Returns the read-only commands that need no arguments. */
-    private static Set<String> looks(NodeProcess node) {
-        Set<String> found = LOOKS.matcher(node.type("help", "--json"))
+    private static Set<String> readOnlyCommands(NodeProcess node) {
+        Set<String> found = LOOKS.matcher(node.command("help", "--json"))
                 .results()
                 .map((MatchResult command) -> command.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));

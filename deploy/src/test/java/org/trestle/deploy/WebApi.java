@@ -63,7 +63,7 @@ final class WebApi {
                         .openConnection();
         connection.setSSLSocketFactory(TLS);
         connection.setHostnameVerifier((host, session) -> true);
-        connection.setReadTimeout((int) Await.SOON.toMillis());
+        connection.setReadTimeout((int) Await.TIMEOUT.toMillis());
         connection.setRequestProperty("Authorization", authorization);
         connection.setRequestProperty("Connection", "close");
         if (body != null) {

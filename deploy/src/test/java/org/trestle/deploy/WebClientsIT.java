@@ -46,9 +46,9 @@ final class WebClientsIT {
         pages = new LocalPages(SCRIPTS);
         browser = Browser.startOrSkip(node.directory());
         node.awaitConsole();
-        node.type("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "domain", TestCluster.DOMAIN);
         for (String user : new String[] {"alice", "bob"}) {
-            node.typeWith(
+            node.commandWithInput(
                     PASSWORD + "\n", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
         }
     }
@@ -66,7 +66,7 @@ final class WebClientsIT {
         }
     }
 
-    private static String tell(String what, String... arguments) throws IOException {
+    private static String callPage(String what, String... arguments) throws IOException {
         return browser.call(
                 "const given = [...arguments], done = given.pop(), what = given.shift();"
                         + "told[what](...given).then(done, (error) => done(`FAILED ${error}`));",
@@ -89,7 +89,7 @@ final class WebClientsIT {
         URI metrics = URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics");
         HttpRequest request = HttpRequest.newBuilder(metrics).build();
         Await.untilTrue(
-                Await.SOON,
+                Await.TIMEOUT,
                 () -> "the node knows that the page is gone",
                 () -> HTTP.sendAsync(request, HttpResponse.BodyHandlers.ofLines())
                         .join()
@@ -111,20 +111,20 @@ final class WebClientsIT {
         String alice = "alice@" + TestCluster.DOMAIN + "/page";
         try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk")) {
             browser.open(pages.address("clients.html"));
-            assertEquals("new " + alice, tell("come", client, service, "alice", PASSWORD));
-            assertEquals("said", tell("say", bob.jid(), "<b>Grüße</b>"));
+            assertEquals("new " + alice, callPage("come", client, service, "alice", PASSWORD));
+            assertEquals("said", callPage("say", bob.jid(), "<b>Grüße</b>"));
             bob.awaitBody("<b>Grüße</b>");
             bob.message(alice, "and to you");
-            assertEquals("heard", tell("hear", "and to you"));
+            assertEquals("heard", callPage("hear", "and to you"));
 
             leaveThePage();
             bob.message(alice, "while you were away");
             browser.open(pages.address("clients.html"));
-            assertEquals("resumed " + alice, tell("come", client, service, "alice", PASSWORD));
-            assertEquals("heard", tell("hear", "while you were away"));
-            assertEquals("said", tell("say", bob.jid(), "I am back"));
+            assertEquals("resumed " + alice, callPage("come", client, service, "alice", PASSWORD));
+            assertEquals("heard", callPage("hear", "while you were away"));
+            assertEquals("said", callPage("say", bob.jid(), "I am back"));
             bob.awaitBody("I am back");
-            assertEquals("gone", tell("leave"));
+            assertEquals("gone", callPage("leave"));
         }
     }
 }

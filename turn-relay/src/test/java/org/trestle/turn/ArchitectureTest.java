@@ -1,13 +1,13 @@
 package org.trestle.turn;
 
 import org.junit.jupiter.api.Test;
-import org.trestle.architecture.House;
+import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
 
     @Test
     void keepsTheHouseRules() {
-        House.of("org.trestle.turn")
+        ArchitectureRules.of("org.trestle.turn")
                 .hasNoCycles()
                 .neverSleeps()
                 .neverBlocks()

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     /** The initial backoff, which doubles after each failure. */
-    static final Duration SHORTEST_REST = Duration.ofMillis(50);
+    static final Duration MIN_BACKOFF = Duration.ofMillis(50);
 
     /** The maximum backoff, which lets the port recover soon after descriptors become available. */
-    static final Duration LONGEST_REST = Duration.ofSeconds(2);
+    static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
 
     /** Connections that the kernel keeps until they are accepted. Beyond this it drops packets, and clients wait for seconds. */
     public static final int BACKLOG = 4096;
@@ -30,11 +30,11 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptGuard.class);
 
-    private final Tally<Admission.Event> counters;
-    private Duration rest = SHORTEST_REST;
+    private final EventCounters<Admission.Event> counters;
+    private Duration backoff = MIN_BACKOFF;
     private boolean failing;
 
-    public AcceptGuard(Tally<Admission.Event> counters) {
+    public AcceptGuard(EventCounters<Admission.Event> counters) {
         this.counters = counters;
     }
 
@@ -50,7 +50,7 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object connection) {
         if (failing) {
             failing = false;
-            rest = SHORTEST_REST;
+            backoff = MIN_BACKOFF;
             LOG.info("accepting connections again on {}", context.channel().localAddress());
         }
         context.fireChannelRead(connection);
@@ -75,9 +75,11 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
             context.channel().config().setAutoRead(false);
             context.executor()
                     .schedule(
-                            () -> context.channel().config().setAutoRead(true), rest.toMillis(), TimeUnit.MILLISECONDS);
-            Duration next = rest.multipliedBy(2);
-            rest = next.compareTo(LONGEST_REST) > 0 ? LONGEST_REST : next;
+                            () -> context.channel().config().setAutoRead(true),
+                            backoff.toMillis(),
+                            TimeUnit.MILLISECONDS);
+            Duration next = backoff.multipliedBy(2);
+            backoff = next.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : next;
         }
     }
 }

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.Subscriber;
+import org.trestle.auth.attempts.AddressKey;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.PendingConnections;
 
@@ -24,8 +24,8 @@ public final class Admission {
         DISPLACED
     }
 
-    private final int most;
-    private final Tally<Event> counters;
+    private final int maxConnections;
+    private final EventCounters<Event> counters;
     private final PendingConnections.Listener pending;
     private final Predicate<InetSocketAddress> reserved;
     private final AtomicInteger connections = new AtomicInteger();
@@ -33,18 +33,18 @@ public final class Admission {
     private volatile boolean closed;
 
     /** Creates the limits of a listener that does not share the node-wide limit on pending connections. */
-    public Admission(int most, int mostUnauthenticated, Tally<Event> counters) {
-        this(most, mostUnauthenticated, counters, HandshakeGate.unlimited());
+    public Admission(int maxConnections, int maxUnauthenticated, EventCounters<Event> counters) {
+        this(maxConnections, maxUnauthenticated, counters, HandshakeGate.unlimited());
     }
 
     /**
-     * @param most connections at once
-     * @param mostUnauthenticated unauthenticated connections for each IPv4 address or IPv6 /64 network
+     * @param maxConnections connections at once
+     * @param maxUnauthenticated unauthenticated connections for each IPv4 address or IPv6 /64 network
      */
-    public Admission(int most, int mostUnauthenticated, Tally<Event> counters, HandshakeGate gate) {
-        this.most = most;
+    public Admission(int maxConnections, int maxUnauthenticated, EventCounters<Event> counters, HandshakeGate gate) {
+        this.maxConnections = maxConnections;
         this.counters = counters;
-        this.pending = gate.pending().listener(mostUnauthenticated);
+        this.pending = gate.pending().listener(maxUnauthenticated);
         this.reserved = gate::isReserved;
     }
 
@@ -73,11 +73,11 @@ public final class Admission {
         }
 
         /** The connection is closed. */
-        public void giveBack() {
+        public void release() {
             if (held) {
                 held = false;
                 connection.remove();
-                left();
+                connectionClosed();
             }
         }
     }
@@ -90,16 +90,16 @@ public final class Admission {
     public @Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
         int open = connections.incrementAndGet();
         if (closed) {
-            left();
+            connectionClosed();
             return null;
         }
         PendingConnections.Connection connection =
-                pending.add(Subscriber.of(peer), open > most, reserved.test(peer), () -> {
+                pending.add(AddressKey.of(peer), open > maxConnections, reserved.test(peer), () -> {
                     counters.count(Event.DISPLACED);
                     close.run();
                 });
         if (connection == null) {
-            left();
+            connectionClosed();
             counters.count(Event.REFUSED_FULL);
             return null;
         }
@@ -124,7 +124,7 @@ public final class Admission {
         return closed;
     }
 
-    private void left() {
+    private void connectionClosed() {
         if (connections.decrementAndGet() == 0 && closed) {
             empty.complete(null);
         }

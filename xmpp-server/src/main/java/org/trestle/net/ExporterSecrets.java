@@ -26,22 +26,22 @@ public final class ExporterSecrets implements KeyLogCallback {
     private static final String LABEL = "EXPORTER_SECRET ";
 
     /** Failed handshakes leave their secrets behind. This limit is far above the number of concurrent handshakes. */
-    private static final int MOST = 4096;
+    private static final int MAX_SECRETS = 4096;
 
     /** The secrets by the native address of their connection. */
-    private final Map<Long, byte[]> fresh = new LinkedHashMap<>() {
+    private final Map<Long, byte[]> secrets = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, byte[]> eldest) {
-            return size() > MOST;
+            return size() > MAX_SECRETS;
         }
     };
 
     private ExporterSecrets() {}
 
     /** Captures the secrets of this context's connections for {@link #take}, if the context uses BoringSSL. */
-    public static SslContext follow(SslContext context) {
+    public static SslContext capture(SslContext context) {
         if (CONTEXT != null && context instanceof ReferenceCountedOpenSslContext) {
             try {
                 SSLContext.setKeyLogCallback(CONTEXT.getLong(context), ALL);
@@ -75,8 +75,8 @@ public final class ExporterSecrets implements KeyLogCallback {
     }
 
     private byte @Nullable [] take(long connection) {
-        synchronized (fresh) {
-            return fresh.remove(connection);
+        synchronized (secrets) {
+            return secrets.remove(connection);
         }
     }
 
@@ -87,8 +87,8 @@ public final class ExporterSecrets implements KeyLogCallback {
             String text = new String(line, StandardCharsets.US_ASCII).strip();
             if (text.startsWith(LABEL)) {
                 byte[] secret = HexFormat.of().parseHex(text.substring(text.lastIndexOf(' ') + 1));
-                synchronized (fresh) {
-                    fresh.put(connection, secret);
+                synchronized (secrets) {
+                    secrets.put(connection, secret);
                 }
             }
         }

@@ -12,40 +12,40 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PortTls implements Supplier<SslContext> {
     private final ServerKeys keys;
-    private final Maker maker;
-    private final SslContext usual;
-    private volatile @Nullable SslContext others;
+    private final ContextFactory factory;
+    private final SslContext preferred;
+    private volatile @Nullable SslContext jdkFallback;
 
     /** Creates the context for a provider. */
     @FunctionalInterface
-    public interface Maker {
+    public interface ContextFactory {
         SslContext context(ServerTls.Provider provider) throws SSLException;
     }
 
-    public PortTls(ServerKeys keys, ServerTls.Provider provider, Maker maker) throws SSLException {
+    public PortTls(ServerKeys keys, ServerTls.Provider provider, ContextFactory factory) throws SSLException {
         this.keys = keys;
-        this.maker = maker;
-        this.usual = maker.context(provider);
-        if (keys.beyondBoringSsl()) {
-            this.others = maker.context(ServerTls.Provider.JDK);
+        this.factory = factory;
+        this.preferred = factory.context(provider);
+        if (keys.needsJdkProvider()) {
+            this.jdkFallback = factory.context(ServerTls.Provider.JDK);
         }
     }
 
     /** Returns the context for a new connection. Two threads may race to create the JDK context, which is harmless. */
     @Override
     public SslContext get() {
-        if (!keys.beyondBoringSsl()) {
-            return usual;
+        if (!keys.needsJdkProvider()) {
+            return preferred;
         }
-        SslContext made = others;
+        SslContext made = jdkFallback;
         if (made == null) {
             try {
-                made = maker.context(ServerTls.Provider.JDK);
+                made = factory.context(ServerTls.Provider.JDK);
             } catch (SSLException unusable) {
                 throw new IllegalStateException(
                         "cannot initialize the JDK's TLS provider: " + unusable.getMessage(), unusable);
             }
-            others = made;
+            jdkFallback = made;
         }
         return made;
     }

@@ -26,11 +26,11 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     private static final String OWN = "";
     private static final String SEPARATOR = "#";
 
-    private volatile Generation present;
-    private volatile Generation former;
+    private volatile Generation current;
+    private volatile Generation previous;
 
     /** A snapshot of the identities. The node's own identity has the empty name. */
-    private record Generation(int number, Map<String, ServerIdentity> identities, boolean unusual) {
+    private record Generation(int number, Map<String, ServerIdentity> identities, boolean unsupportedByBoringSsl) {
 
         static Generation of(int number, Map<String, ServerIdentity> identities) {
             return new Generation(
@@ -43,13 +43,13 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     }
 
     public ServerKeys(ServerIdentity own) {
-        present = Generation.of(0, Map.of(OWN, own));
-        former = present;
+        current = Generation.of(0, Map.of(OWN, own));
+        previous = current;
     }
 
     /** Returns the node's own identity. */
     public ServerIdentity own() {
-        return Objects.requireNonNull(present.identities().get(OWN));
+        return Objects.requireNonNull(current.identities().get(OWN));
     }
 
     /** Replaces all identities. */
@@ -57,17 +57,17 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         Map<String, ServerIdentity> all = new HashMap<>();
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
-        if (all.equals(present.identities())) {
+        if (all.equals(current.identities())) {
             return; // Only two generations are kept for handshakes in progress, and TLS caches keys per generation.
         }
-        former = present;
-        present = Generation.of(former.number() + 1, all);
+        previous = current;
+        current = Generation.of(previous.number() + 1, all);
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-        Generation now = present;
+        Generation now = current;
         String asked = engine == null ? OWN : serverName(engine);
         String name = now.identities().containsKey(asked) ? asked : OWN;
         ServerIdentity identity = now.identities().get(name);
@@ -81,13 +81,13 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     }
 
     /** Whether any key has a type that BoringSSL does not support. */
-    public boolean beyondBoringSsl() {
-        return present.unusual();
+    public boolean needsJdkProvider() {
+        return current.unsupportedByBoringSsl();
     }
 
     /** Whether there is an identity for this host. */
     public boolean covers(String host) {
-        Map<String, ServerIdentity> all = present.identities();
+        Map<String, ServerIdentity> all = current.identities();
         return all.containsKey(HostNames.ascii(host)) || own().covers(host);
     }
 
@@ -110,7 +110,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         }
         int separator = alias.indexOf(SEPARATOR);
         String number = alias.substring(0, separator);
-        for (Generation generation : List.of(present, former)) {
+        for (Generation generation : List.of(current, previous)) {
             if (number.equals(Integer.toString(generation.number()))) {
                 return generation.identities().get(alias.substring(separator + 1));
             }

@@ -52,7 +52,7 @@ public final class ServerTls {
         JDK;
 
         /** Returns a description for the log. */
-        public String words() throws SSLException {
+        public String description() throws SSLException {
             return chosen() == SslProvider.JDK ? "the JDK's TLS" : OpenSsl.versionString();
         }
 
@@ -91,7 +91,7 @@ public final class ServerTls {
                         SelectedListenerFailureBehavior.ACCEPT,
                         protocols));
         if (!authorities.isEmpty()) {
-            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new AskedForOnly(authorities));
+            builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new DeferredClientTrustManager(authorities));
         }
         return builder.build();
     }
@@ -102,9 +102,11 @@ public final class ServerTls {
                 ? SslContextBuilder.forServer(keys)
                 // The cache avoids parsing the key and the chain in every handshake. It is safe because aliases are
                 // never reused.
-                : SslContextBuilder.forServer(new OpenSslCachingX509KeyManagerFactory(new OneKeyManager(keys)));
+                : SslContextBuilder.forServer(
+                        new OpenSslCachingX509KeyManagerFactory(new SingleKeyManagerFactory(keys)));
         return builder.sslProvider(chosen)
-                .trustManager(new AskedForOnly(List.of())) // This avoids needlessly loading the system's CAs.
+                .trustManager(
+                        new DeferredClientTrustManager(List.of())) // This avoids needlessly loading the system's CAs.
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);
     }

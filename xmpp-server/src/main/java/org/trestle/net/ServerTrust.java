@@ -30,19 +30,19 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     private static final int DNS_NAME = 2;
     private static final int ADDRESS = 7;
 
-    private final X509ExtendedTrustManager judge;
-    private final String cure;
+    private final X509ExtendedTrustManager delegate;
+    private final String remedy;
 
-    private ServerTrust(X509ExtendedTrustManager judge, String cure) {
-        this.judge = judge;
-        this.cure = cure;
+    private ServerTrust(X509ExtendedTrustManager delegate, String remedy) {
+        this.delegate = delegate;
+        this.remedy = remedy;
     }
 
     /**
      * @param pem the certificates to trust, or null for the system's trust store
-     * @param cure tells the operator how to make a server trusted
+     * @param remedy tells the operator how to make a server trusted
      */
-    public static SSLContext context(@Nullable String pem, String cure) throws IOException {
+    public static SSLContext context(@Nullable String pem, String remedy) throws IOException {
         try {
             KeyStore store = null;
             if (pem != null) {
@@ -55,9 +55,9 @@ public final class ServerTrust extends X509ExtendedTrustManager {
             }
             TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             managers.init(store);
-            X509ExtendedTrustManager judge = (X509ExtendedTrustManager) managers.getTrustManagers()[0];
+            X509ExtendedTrustManager delegate = (X509ExtendedTrustManager) managers.getTrustManagers()[0];
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {new ServerTrust(judge, cure)}, null);
+            context.init(null, new TrustManager[] {new ServerTrust(delegate, remedy)}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
             throw new IOException(unusable.getMessage(), unusable);
@@ -70,7 +70,7 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     }
 
     /** Returns this class's explanation from the exception's causes, or null if the failure has another reason. */
-    public static @Nullable String words(Throwable failed) {
+    public static @Nullable String explanation(Throwable failed) {
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
             if (cause instanceof Refused) {
                 return cause.getMessage();
@@ -82,7 +82,7 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket) throws CertificateException {
         try {
-            judge.checkServerTrusted(chain, kind, socket);
+            delegate.checkServerTrusted(chain, kind, socket);
         } catch (CertificateException refused) {
             throw explained(chain, kind, refused);
         }
@@ -91,7 +91,7 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine) throws CertificateException {
         try {
-            judge.checkServerTrusted(chain, kind, engine);
+            delegate.checkServerTrusted(chain, kind, engine);
         } catch (CertificateException refused) {
             throw explained(chain, kind, refused);
         }
@@ -99,28 +99,28 @@ public final class ServerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-        judge.checkServerTrusted(chain, kind);
+        delegate.checkServerTrusted(chain, kind);
     }
 
     private Refused explained(X509Certificate[] chain, String kind, CertificateException refused) {
         Instant now = Instant.now();
         for (X509Certificate each : chain) {
-            String whose = each.equals(chain[0]) ? "its certificate" : "the certificate of its CA " + name(each);
+            String subject = each.equals(chain[0]) ? "its certificate" : "the certificate of its CA " + name(each);
             Instant from = each.getNotBefore().toInstant();
             Instant until = each.getNotAfter().toInstant();
             if (now.isAfter(until)) {
-                return new Refused(whose + " expired at " + until + ": renew it on that server", refused);
+                return new Refused(subject + " expired at " + until + ": renew it on that server", refused);
             }
             if (now.isBefore(from)) {
                 return new Refused(
-                        whose + " is not valid before " + from + ": check the clocks of both hosts", refused);
+                        subject + " is not valid before " + from + ": check the clocks of both hosts", refused);
             }
         }
         try {
-            judge.checkServerTrusted(chain, kind); // This overload checks everything except the host name.
+            delegate.checkServerTrusted(chain, kind); // This overload checks everything except the host name.
         } catch (CertificateException unknown) {
             String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
-            return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + cure, refused);
+            return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + remedy, refused);
         }
         return new Refused(
                 "its certificate is for " + names(chain[0])
@@ -150,29 +150,29 @@ public final class ServerTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket) throws CertificateException {
-        judge.checkClientTrusted(chain, kind, socket);
+        delegate.checkClientTrusted(chain, kind, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine) throws CertificateException {
-        judge.checkClientTrusted(chain, kind, engine);
+        delegate.checkClientTrusted(chain, kind, engine);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-        judge.checkClientTrusted(chain, kind);
+        delegate.checkClientTrusted(chain, kind);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return judge.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 
     private static final class Refused extends CertificateException {
         private static final long serialVersionUID = 1;
 
-        Refused(String words, CertificateException cause) {
-            super(words, cause);
+        Refused(String explanation, CertificateException cause) {
+            super(explanation, cause);
         }
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * test client trusts only the last certificate of the chain.
  */
 public final class TrialHandshake {
-    private static final int MOST_TURNS = 20;
+    private static final int MAX_ROUND_TRIPS = 20;
 
     private TrialHandshake() {}
 
@@ -29,7 +29,7 @@ public final class TrialHandshake {
         ServerKeys keys = new ServerKeys(identity);
         SslContext server = null;
         try {
-            server = ServerTls.context(keys, keys.beyondBoringSsl() ? ServerTls.Provider.JDK : provider);
+            server = ServerTls.context(keys, keys.needsJdkProvider() ? ServerTls.Provider.JDK : provider);
             List<X509Certificate> chain = identity.chain();
             SslContext client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
@@ -38,40 +38,40 @@ public final class TrialHandshake {
                     .build();
             return failure(client, server);
         } catch (SSLException | RuntimeException unusable) {
-            return words(unusable);
+            return rootMessage(unusable);
         } finally {
             ReferenceCountUtil.release(server);
         }
     }
 
     private static @Nullable String failure(SslContext client, SslContext server) {
-        SslHandler calling = client.newHandler(UnpooledByteBufAllocator.DEFAULT);
-        SslHandler answering = server.newHandler(UnpooledByteBufAllocator.DEFAULT);
-        EmbeddedChannel near = new EmbeddedChannel(calling, new Quiet());
-        EmbeddedChannel far = new EmbeddedChannel(answering, new Quiet());
+        SslHandler clientHandler = client.newHandler(UnpooledByteBufAllocator.DEFAULT);
+        SslHandler serverHandler = server.newHandler(UnpooledByteBufAllocator.DEFAULT);
+        EmbeddedChannel clientChannel = new EmbeddedChannel(clientHandler, new ExceptionIgnorer());
+        EmbeddedChannel serverChannel = new EmbeddedChannel(serverHandler, new ExceptionIgnorer());
         try {
-            for (int turn = 0; turn < MOST_TURNS && !over(calling, answering); turn++) {
-                pass(near, far);
-                pass(far, near);
+            for (int turn = 0; turn < MAX_ROUND_TRIPS && !isFinished(clientHandler, serverHandler); turn++) {
+                pass(clientChannel, serverChannel);
+                pass(serverChannel, clientChannel);
             }
-            Throwable why = calling.handshakeFuture().cause();
+            Throwable why = clientHandler.handshakeFuture().cause();
             if (why == null) {
-                why = answering.handshakeFuture().cause();
+                why = serverHandler.handshakeFuture().cause();
             }
             if (why != null) {
-                return words(why);
+                return rootMessage(why);
             }
-            return calling.handshakeFuture().isSuccess() ? null : "the handshake does not complete";
+            return clientHandler.handshakeFuture().isSuccess() ? null : "the handshake does not complete";
         } finally {
-            near.finishAndReleaseAll();
-            far.finishAndReleaseAll();
+            clientChannel.finishAndReleaseAll();
+            serverChannel.finishAndReleaseAll();
         }
     }
 
-    private static boolean over(SslHandler calling, SslHandler answering) {
-        return calling.handshakeFuture().isDone()
-                && (answering.handshakeFuture().isDone()
-                        || calling.handshakeFuture().cause() != null);
+    private static boolean isFinished(SslHandler clientHandler, SslHandler serverHandler) {
+        return clientHandler.handshakeFuture().isDone()
+                && (serverHandler.handshakeFuture().isDone()
+                        || clientHandler.handshakeFuture().cause() != null);
     }
 
     private static void pass(EmbeddedChannel from, EmbeddedChannel to) {
@@ -86,7 +86,7 @@ public final class TrialHandshake {
     }
 
     /** Returns the message of the root cause, because the wrapping exceptions only report that the handshake failed. */
-    private static String words(Throwable failed) {
+    private static String rootMessage(Throwable failed) {
         Throwable cause = failed;
         while (cause.getCause() != null && !(cause instanceof CertPathValidatorException)) {
             cause = cause.getCause();
@@ -95,7 +95,7 @@ public final class TrialHandshake {
     }
 
     /** Ignores exceptions, because the failure is read from the handshake future. */
-    private static final class Quiet extends ChannelInboundHandlerAdapter {
+    private static final class ExceptionIgnorer extends ChannelInboundHandlerAdapter {
         @Override
         @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {}

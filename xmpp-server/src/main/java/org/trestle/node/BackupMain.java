@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.backup.BackupCommands;
-import org.trestle.node.console.Commands;
+import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.LocalTerminal;
 
@@ -29,14 +29,14 @@ public final class BackupMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // print only the command's result
         }
-        List<String> words = new ArrayList<>(Main.typed(typed));
+        List<String> words = new ArrayList<>(Main.decodeArguments(typed));
         words.add(0, "backup");
         words.removeIf(word -> word.startsWith("--node="));
         int node = words.indexOf("--node"); // every command accepts this option, but this one ignores it
         if (node >= 0) {
             words.subList(node, Math.min(node + 2, words.size())).clear();
         }
-        System.exit(new Commands(List.of(BackupCommands.check()))
+        System.exit(new CommandDispatcher(List.of(BackupCommands.check()))
                 .run(
                         new Invocation("trestle", words),
                         new LocalTerminal(Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));

@@ -8,18 +8,18 @@ import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
+import org.trestle.node.alarms.AlarmCollector;
 import org.trestle.node.alarms.AlarmCommands;
-import org.trestle.node.alarms.AllAlarms;
-import org.trestle.node.alarms.out.AlarmsOut;
-import org.trestle.node.alarms.out.OutCommands;
+import org.trestle.node.alarms.notify.AlarmNotifier;
+import org.trestle.node.alarms.notify.NotificationCommands;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.cluster.ClusterCommands;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.doctor.Doctor;
 import org.trestle.node.drain.DrainCommands;
@@ -27,27 +27,27 @@ import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.jitsi.JitsiCommands;
 import org.trestle.node.journal.Journal;
 import org.trestle.node.journal.JournalCommands;
-import org.trestle.node.people.People;
-import org.trestle.node.people.PeopleCommands;
-import org.trestle.node.pki.Identities;
-import org.trestle.node.pki.NamedFiles;
+import org.trestle.node.monitoring.ActivityCommands;
+import org.trestle.node.monitoring.ActivityMonitor;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiCommands;
-import org.trestle.node.pki.Preflight;
-import org.trestle.node.ports.Ports;
+import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.ports.PortCheck;
 import org.trestle.node.probe.BridgeProbe;
-import org.trestle.node.probe.Doors;
+import org.trestle.node.probe.PortProbe;
 import org.trestle.node.probe.ProbeCommands;
+import org.trestle.node.sessions.SessionCommands;
+import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.support.SupportCommands;
 import org.trestle.node.syslog.SyslogCommands;
-import org.trestle.node.turn.RelayRefusals;
+import org.trestle.node.turn.ClusterRefusalQuery;
 import org.trestle.node.turn.TurnCapability;
 import org.trestle.node.turn.TurnControl;
-import org.trestle.node.watch.Watch;
-import org.trestle.node.watch.WatchCommands;
 import org.trestle.node.xmpp.AccountsCapability;
 import org.trestle.node.xmpp.CallBridgeCommands;
 import org.trestle.node.xmpp.DomainCommands;
@@ -56,14 +56,14 @@ import org.trestle.node.xmpp.XmppControl;
 import org.trestle.node.xmpp.XmppService;
 
 /**
- * Lists the capabilities that have commands, in start order, which is also the order of help. {@link Administration}
+ * Lists the capabilities that have commands, in start order, which is also the order of help. {@link NodeAdministration}
  * appends the services that serve these commands, such as HTTPS.
  */
 final class Capabilities {
     private Capabilities() {}
 
     /** The dependencies of all capabilities; each one receives only those that it needs. */
-    record Parts(
+    record Dependencies(
             Cluster cluster,
             Membership membership,
             SharedSettings settings,
@@ -71,64 +71,74 @@ final class Capabilities {
             Operators operators,
             CallBridges callBridges,
             SecureRandom random,
-            NamedFiles files,
-            Preflight preflight,
+            PkiFileResolver files,
+            CertificateValidator preflight,
             XmppControl xmpp,
-            People people,
-            Watch watch,
+            SessionQuery sessions,
+            ActivityMonitor watch,
             Journal journal,
             TurnControl turn,
-            RelayRefusals refusals,
-            AllAlarms alarms,
-            AlarmsOut alarmsOut,
-            DnsCommands.Parts dns,
+            ClusterRefusalQuery refusals,
+            AlarmCollector alarms,
+            AlarmNotifier alarmsOut,
+            DnsCommands.Dependencies dns,
             BridgeProbe probe,
-            Doors doors,
+            PortProbe portProbe,
             SshCommands.Parts ssh,
             BackupCommands.Parts backup,
             NodeDrain drain,
             SupportCommands.Parts support,
             SyslogCommands syslog,
-            Capability ground) {}
+            Capability hostChecks) {}
 
-    static List<Capability> of(Parts with) {
-        Identities identities = new Identities(with.files(), with.preflight());
+    static List<Capability> of(Dependencies dependencies) {
+        IdentityLoader identities = new IdentityLoader(dependencies.files(), dependencies.preflight());
         List<Capability> all = new ArrayList<>(List.of(
                 new XmppCapability(
-                        with.cluster(),
-                        with.membership(),
-                        with.callBridges(),
-                        with.settings(),
+                        dependencies.cluster(),
+                        dependencies.membership(),
+                        dependencies.callBridges(),
+                        dependencies.settings(),
                         identities,
-                        with.xmpp()),
-                new AlarmCommands(with.alarms()),
-                new OutCommands(with.alarmsOut()),
-                new PeopleCommands(with.people()),
-                new WatchCommands(with.watch(), with.accounts()),
-                new JournalCommands(with.journal()),
-                new DomainCommands(with.cluster(), with.callBridges(), with.settings(), identities, with.xmpp()),
-                new CallBridgeCommands(with.cluster(), with.callBridges(), with.settings()),
-                new ClusterCommands(with.cluster(), with.membership(), with.files(), with.xmpp()),
+                        dependencies.xmpp()),
+                new AlarmCommands(dependencies.alarms()),
+                new NotificationCommands(dependencies.alarmsOut()),
+                new SessionCommands(dependencies.sessions()),
+                new ActivityCommands(dependencies.watch(), dependencies.accounts()),
+                new JournalCommands(dependencies.journal()),
+                new DomainCommands(
+                        dependencies.cluster(),
+                        dependencies.callBridges(),
+                        dependencies.settings(),
+                        identities,
+                        dependencies.xmpp()),
+                new CallBridgeCommands(dependencies.cluster(), dependencies.callBridges(), dependencies.settings()),
+                new ClusterCommands(
+                        dependencies.cluster(), dependencies.membership(), dependencies.files(), dependencies.xmpp()),
                 new AccountsCapability(
-                        with.cluster(), with.accounts(), with.operators(), with.callBridges(), with.settings()),
+                        dependencies.cluster(),
+                        dependencies.accounts(),
+                        dependencies.operators(),
+                        dependencies.callBridges(),
+                        dependencies.settings()),
                 new JitsiCommands(
-                        with.cluster(),
-                        with.accounts(),
-                        with.callBridges(),
-                        with.settings(),
-                        with.turn(),
-                        with.random()),
-                new SshCommands(with.ssh()),
-                new PkiCommands(with.settings(), with.files()),
-                new TurnCapability(with.cluster(), identities, with.turn(), with.refusals()),
-                new DnsCommands(with.dns()),
-                new ProbeCommands(with.callBridges(), with.probe(), with.doors()),
-                new BackupCommands(with.backup()),
-                new DrainCommands(with.drain()),
-                with.syslog(),
-                with.ground()));
+                        dependencies.cluster(),
+                        dependencies.accounts(),
+                        dependencies.callBridges(),
+                        dependencies.settings(),
+                        dependencies.turn(),
+                        dependencies.random()),
+                new SshCommands(dependencies.ssh()),
+                new PkiCommands(dependencies.settings(), dependencies.files()),
+                new TurnCapability(dependencies.cluster(), identities, dependencies.turn(), dependencies.refusals()),
+                new DnsCommands(dependencies.dns()),
+                new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
+                new BackupCommands(dependencies.backup()),
+                new DrainCommands(dependencies.drain()),
+                dependencies.syslog(),
+                dependencies.hostChecks()));
         all.add(new Doctor(all));
-        all.add(new SupportCommands(commands(all), with.support()));
+        all.add(new SupportCommands(commands(all), dependencies.support()));
         return all;
     }
 
@@ -136,30 +146,30 @@ final class Capabilities {
      * Returns the ports to check before the node joins its cluster. A node that cannot serve would only disturb the
      * others.
      */
-    static List<Ports.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
-        List<Ports.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
-        ports.addAll(SharedService.ports(config.listen()));
+    static List<PortCheck.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
+        List<PortCheck.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
+        ports.addAll(SharedPortService.ports(config.listen()));
         ports.addAll(XmppService.ports(config, state));
         return ports;
     }
 
-    static Commands commands(List<Capability> capabilities) {
-        List<Verb<?>> verbs = new ArrayList<>();
-        capabilities.forEach(capability -> verbs.addAll(capability.verbs()));
-        return new Commands(verbs);
+    static CommandDispatcher commands(List<Capability> capabilities) {
+        List<ConsoleCommand<?>> commands = new ArrayList<>();
+        capabilities.forEach(capability -> commands.addAll(capability.commands()));
+        return new CommandDispatcher(commands);
     }
 
     /**
      * Returns the commands for use without a running node: they can be described, but not run. The order must match {@link #of};
      * {@code CapabilitiesTest} compares the two lists.
      */
-    static Commands described() {
+    static CommandDispatcher described() {
         List<CommandDefinition<?, ?>> all = new ArrayList<>();
         all.addAll(XmppCapability.definitions());
         all.addAll(AlarmCommands.definitions());
-        all.addAll(OutCommands.definitions());
-        all.addAll(PeopleCommands.definitions());
-        all.addAll(WatchCommands.definitions());
+        all.addAll(NotificationCommands.definitions());
+        all.addAll(SessionCommands.definitions());
+        all.addAll(ActivityCommands.definitions());
         all.addAll(JournalCommands.definitions());
         all.addAll(DomainCommands.definitions());
         all.addAll(CallBridgeCommands.definitions());
@@ -176,7 +186,7 @@ final class Capabilities {
         all.addAll(SyslogCommands.definitions());
         all.addAll(Doctor.definitions());
         all.addAll(SupportCommands.definitions());
-        return new Commands(
-                all.stream().<Verb<?>>map(CommandDefinition::unbound).toList());
+        return new CommandDispatcher(
+                all.stream().<ConsoleCommand<?>>map(CommandDefinition::unbound).toList());
     }
 }

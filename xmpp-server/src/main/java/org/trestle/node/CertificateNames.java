@@ -10,11 +10,12 @@ import org.trestle.net.ServerKeys;
 /**
  * Selects a service on the shared port by the names in its certificate.
  *
- * @param relays the TURN relay's certificate
- * @param others the XMPP certificates
- * @param reached the relay's address as clients see it, including behind a 1:1 NAT; null while there is none
+ * @param relayIdentity the TURN relay's certificate
+ * @param xmppKeys the XMPP certificates
+ * @param publicAddress the relay's address as clients see it, including behind a 1:1 NAT; null while there is none
  */
-record CertificateNames(Supplier<ServerIdentity> relays, ServerKeys others, Supplier<@Nullable InetAddress> reached) {
+record CertificateNames(
+        Supplier<ServerIdentity> relayIdentity, ServerKeys xmppKeys, Supplier<@Nullable InetAddress> publicAddress) {
 
     /**
      * Returns whether the relay's certificate covers this host and no XMPP certificate does.
@@ -22,9 +23,9 @@ record CertificateNames(Supplier<ServerIdentity> relays, ServerKeys others, Supp
      * @param serverName the client's SNI name; null if it sent none
      * @param address the local address of the connection
      */
-    boolean onlyTheRelays(@Nullable String serverName, String address) {
-        ServerIdentity relay = relays.get();
-        return hosts(serverName, address).stream().anyMatch(host -> relay.covers(host) && !others.covers(host));
+    boolean matchesOnlyRelay(@Nullable String serverName, String address) {
+        ServerIdentity relay = relayIdentity.get();
+        return hosts(serverName, address).stream().anyMatch(host -> relay.covers(host) && !xmppKeys.covers(host));
     }
 
     /** Returns the host names to match. A client that connects by address sends no SNI name (RFC 6066 3). */
@@ -32,7 +33,7 @@ record CertificateNames(Supplier<ServerIdentity> relays, ServerKeys others, Supp
         if (serverName != null) {
             return List.of(serverName);
         }
-        InetAddress outside = reached.get();
+        InetAddress outside = publicAddress.get();
         return outside == null ? List.of(address) : List.of(address, outside.getHostAddress());
     }
 }

@@ -12,15 +12,15 @@ import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.config.ConfigurationException;
-import org.trestle.node.console.Commands;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.Verb;
-import org.trestle.node.doctor.Verdict;
+import org.trestle.node.doctor.DoctorReport;
 import org.trestle.node.shell.ConsoleClient;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
-import org.trestle.node.shell.NodeStart;
-import org.trestle.node.shell.Pulse;
+import org.trestle.node.shell.ResponsivenessProbe;
+import org.trestle.node.shell.StartCommand;
 
 /**
  * The entry point of {@code trestle doctor}. It queries the node if it is running, and otherwise diagnoses why it is
@@ -32,44 +32,44 @@ public final class DoctorMain {
     }
 
     private static final String JSON = "--json";
-    private static final String WORDS = "trestle doctor [--config FILE] [--node DIR] [--json]";
+    private static final String SYNOPSIS = "trestle doctor [--config FILE] [--node DIR] [--json]";
     private static final String USAGE =
-            WORDS + "\n  checks that users, call bridges and media can connect, and names causes and "
+            SYNOPSIS + "\n  checks that users, call bridges and media can connect, and names causes and "
                     + "remedies; also works without a running node\n";
 
     private DoctorMain() {}
 
-    public static void main(String[] words) throws IOException {
+    public static void main(String[] args) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // the first line of output must be the cause
         }
-        System.exit(run(Main.typed(words), Main.utf8(FileDescriptor.out)));
+        System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
     }
 
-    static int run(List<String> words, PrintStream out) throws IOException {
-        if (words.contains("--help") || words.contains("-h")) {
+    static int run(List<String> args, PrintStream out) throws IOException {
+        if (args.contains("--help") || args.contains("-h")) {
             out.print(USAGE);
             return 0;
         }
-        List<String> others = new ArrayList<>(words);
+        List<String> others = new ArrayList<>(args);
         boolean json = others.remove(JSON);
         Main.Arguments arguments;
         try {
-            arguments = Main.Arguments.of(others, WORDS);
+            arguments = Main.Arguments.of(others, SYNOPSIS);
         } catch (ConfigurationException wrong) {
-            return tell(json, out, () -> {
+            return print(json, out, () -> {
                 throw new ConsoleException(String.valueOf(wrong.getMessage()).replace("\n", "; usage: "));
             });
         }
         List<Finding> findings;
         try {
             boolean isPackaged =
-                    arguments.config() == null && arguments.data() == null && Files.isReadable(NodeStart.PACKAGED);
+                    arguments.config() == null && arguments.data() == null && Files.isReadable(StartCommand.PACKAGED);
             NodeOptions options =
-                    NodeOptions.load(isPackaged ? NodeStart.PACKAGED : arguments.config(), arguments.data());
+                    NodeOptions.load(isPackaged ? StartCommand.PACKAGED : arguments.config(), arguments.data());
             Path data = options.node().data();
-            if (!Pulse.isFelt(data)) {
-                findings = List.of(Absent.frozen(data));
+            if (!ResponsivenessProbe.responds(data)) {
+                findings = List.of(StartupDiagnosis.unresponsive(data));
             } else if (ConsoleClient.isRunning(data)) {
                 List<String> typed = new ArrayList<>(List.of("--node", data.toString(), "doctor"));
                 if (json) {
@@ -77,32 +77,33 @@ public final class DoctorMain {
                 }
                 return ConsoleClient.type("xmpp", typed);
             } else {
-                findings = Absent.findings(
+                findings = StartupDiagnosis.findings(
                         options.node(),
-                        isPackaged ? NodeStart.packaged() : program("run", arguments),
-                        program("doctor", arguments));
+                        isPackaged ? StartCommand.packaged() : commandLine("run", arguments),
+                        commandLine("doctor", arguments));
             }
         } catch (ConfigurationException wrong) {
-            findings = List.of(Absent.wrong(String.valueOf(wrong.getMessage())));
+            findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(wrong.getMessage())));
         }
-        Verdict verdict = new Verdict(findings, List.of());
-        return tell(json, out, () -> verdict);
+        DoctorReport verdict = new DoctorReport(findings, List.of());
+        return print(json, out, () -> verdict);
     }
 
     /** Supplies the verdict, or fails with the reason why there is none. */
     @FunctionalInterface
-    private interface Saying {
-        Verdict say() throws ConsoleException;
+    private interface VerdictSupplier {
+        DoctorReport get() throws ConsoleException;
     }
 
-    private static int tell(boolean json, PrintStream out, Saying saying) throws IOException {
+    private static int print(boolean json, PrintStream out, VerdictSupplier supplier) throws IOException {
         List<String> typed = json ? List.of("doctor", JSON) : List.of("doctor");
-        return new Commands(List.of(Verb.look("doctor", "", "", Verdict.TOLD, request -> saying.say())))
-                .run(new Invocation("trestle", typed), new Help.Screen(out));
+        return new CommandDispatcher(List.of(
+                        ConsoleCommand.readOnly("doctor", "", "", DoctorReport.FIELDS, request -> supplier.get())))
+                .run(new Invocation("trestle", typed), new Help.OutputOnlyTerminal(out));
     }
 
     /** Returns the command line that runs {@code verb} for the same node. */
-    private static String program(String verb, Main.Arguments node) {
+    private static String commandLine(String verb, Main.Arguments node) {
         return "trestle " + verb + (node.config() == null ? "" : " --config " + node.config())
                 + (node.data() == null ? "" : " --node " + node.data());
     }

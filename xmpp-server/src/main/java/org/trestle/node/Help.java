@@ -5,10 +5,10 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import org.trestle.node.console.Verb;
-import org.trestle.node.manual.Completion;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.manual.Manual;
 import org.trestle.node.manual.ManualFiles;
+import org.trestle.node.manual.ShellCompletion;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
@@ -23,18 +23,18 @@ public final class Help {
 
     /** Prints the help that a node would print for these arguments, and returns the exit code. */
     public static int show(String program, List<String> typed, OutputStream out) throws IOException {
-        return Capabilities.described().run(new Invocation(program, typed), new Screen(out));
+        return Capabilities.described().run(new Invocation(program, typed), new OutputOnlyTerminal(out));
     }
 
     /** Prints a manual page or the shell completion script. */
     public static int manual(String program, List<String> typed, OutputStream out) throws IOException {
-        List<Verb<?>> verbs = Capabilities.described().verbs();
+        List<ConsoleCommand<?>> commands = Capabilities.described().commands();
         String page = typed.size() < 2 ? program : typed.get(1);
         String text;
         if (typed.get(0).equals("completion")) {
-            text = Completion.of(verbs);
+            text = ShellCompletion.of(commands);
         } else if (Manual.PAGES.contains(page)) {
-            text = new Manual(verbs).page(page);
+            text = new Manual(commands).page(page);
         } else {
             out.write(("FAILURE: unknown manual page \"" + page + "\"; available: " + String.join(", ", Manual.PAGES)
                             + "\n")
@@ -47,11 +47,11 @@ public final class Help {
 
     /** Writes all manual pages and completion scripts under a directory such as {@code /usr/share}, for packaging. */
     public static void main(String[] folder) throws IOException {
-        new ManualFiles(Capabilities.described().verbs()).write(Path.of(folder[0]));
+        new ManualFiles(Capabilities.described().commands()).write(Path.of(folder[0]));
     }
 
     /** An output-only terminal, which cannot read files or prompt. */
-    record Screen(OutputStream stream) implements Terminal {
+    record OutputOnlyTerminal(OutputStream stream) implements Terminal {
         @Override
         public void out(String text) throws IOException {
             stream.write(text.getBytes(StandardCharsets.UTF_8));

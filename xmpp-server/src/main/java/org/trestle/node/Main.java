@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerTls;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.logs.Logs;
-import org.trestle.node.shell.Typed;
+import org.trestle.node.shell.Utf8Input;
 
 /** The entry point of {@code trestle run}, which runs one node until it is stopped. */
 public final class Main {
@@ -66,26 +66,26 @@ public final class Main {
     }
 
     public static void main(String[] words) {
-        System.exit(orEnd(() -> run(typed(words), utf8(FileDescriptor.out), utf8(FileDescriptor.err))));
+        System.exit(runOrFail(() -> run(decodeArguments(words), utf8(FileDescriptor.out), utf8(FileDescriptor.err))));
     }
 
     /**
      * Runs the program, and returns exit code 1 after an unexpected exception. Otherwise the remaining threads would
      * keep a process alive that serves no clients.
      */
-    static int orEnd(IntSupplier program) {
+    static int runOrFail(IntSupplier program) {
         try {
             return program.getAsInt();
-        } catch (RuntimeException | Error ours) {
-            log.error("exiting because of an internal error", ours);
+        } catch (RuntimeException | Error internalError) {
+            log.error("exiting because of an internal error", internalError);
             return 1;
         }
     }
 
     /** Returns the command-line arguments, decoded independently of the locale. */
-    static List<String> typed(String[] words) {
+    static List<String> decodeArguments(String[] words) {
         try {
-            return Typed.words(words);
+            return Utf8Input.words(words);
         } catch (IOException hidden) {
             return List.of(words);
         }
@@ -117,7 +117,7 @@ public final class Main {
             config = NodeOptions.load(arguments.config(), arguments.data());
         } catch (ConfigurationException wrong) {
             err.println("trestle: " + wrong.getMessage());
-            return ServiceManager.wrongConfiguration();
+            return SystemdNotifier.configurationExitCode();
         }
         Logs.set(config.node().log());
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
@@ -129,7 +129,7 @@ public final class Main {
     private static int run(NodeOptions config, PrintStream err) {
         CountDownLatch stopped = new CountDownLatch(1);
         AtomicReference<@Nullable Node> running = new AtomicReference<>();
-        Hangup.each(() -> {
+        SighupHandler.install(() -> {
             Node node = running.get();
             if (node != null) {
                 node.renew();
@@ -139,7 +139,7 @@ public final class Main {
             Node node = Node.start(config);
             running.set(node);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, stopped), "stop"));
-            ServiceManager.ready();
+            SystemdNotifier.ready();
             stopped.await();
             return 0;
         } catch (StartException failed) {

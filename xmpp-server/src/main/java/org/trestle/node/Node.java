@@ -3,10 +3,10 @@ package org.trestle.node;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.cluster.Readiness;
+import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
-import org.trestle.node.pki.KeptFiles;
+import org.trestle.node.pki.PkiDirectoryTerminal;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.ConsoleServer;
@@ -15,7 +15,7 @@ import org.trestle.node.shell.ConsoleServer;
 final class Node implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Node.class);
 
-    private final Started started = new Started();
+    private final ShutdownStack started = new ShutdownStack();
     private final NodeOptions options;
     private final NodeConfig config;
 
@@ -47,48 +47,49 @@ final class Node implements AutoCloseable {
     }
 
     private void build() throws StartException, IOException, PkiException, ConsoleException {
-        Footing footing = new Footing(options, started);
-        NodeAccess access = new NodeAccess(options, footing, started);
-        NodeServices services = new NodeServices(options, footing, access, started);
-        Oversight oversight = new Oversight(options, footing, access, services, started);
-        Administration administration = new Administration(options, footing, access, services, oversight);
+        NodeRuntime runtime = new NodeRuntime(options, started);
+        NodeAuthentication access = new NodeAuthentication(options, runtime, started);
+        NodeServices services = new NodeServices(options, runtime, access, started);
+        NodeMonitoring monitoring = new NodeMonitoring(options, runtime, access, services, started);
+        NodeAdministration administration = new NodeAdministration(options, runtime, access, services, monitoring);
         administration.capabilities.forEach(each -> started.add(each.name(), each));
-        Readiness readiness = new Readiness(
+        ReadinessMonitor readiness = new ReadinessMonitor(
                 config,
-                footing.cluster,
+                runtime.cluster,
                 access.clusterKey,
-                footing.settings,
+                runtime.settings,
                 services.changes,
-                footing.timers,
-                footing.metrics);
+                runtime.timers,
+                runtime.metrics);
         started.add(readiness.name(), readiness);
         started.add("changes", services.changes);
-        Renewal certificates = new Renewal(
+        CertificateReloader certificates = new CertificateReloader(
                 options,
                 services.changes,
                 () -> {
                     services.turn.renew();
-                    services.domainFiles.renew(services.changes.now());
+                    services.domainFiles.renew(services.changes.current());
                     services.xmpp.renew();
                 },
-                footing.metrics);
+                runtime.metrics);
         started.add("certificate reloading", certificates);
         renewal = () -> {
-            certificates.now();
+            certificates.reloadNow();
             services.acme.now();
         };
         for (Capability capability : administration.capabilities) {
-            capability.begin();
+            capability.start();
         }
-        certificates.begin();
+        certificates.start();
         services.acme.begin();
         ConsoleServer console = ConsoleServer.open(
                 config.data(),
                 config.console(),
-                (typed, terminal) -> administration.commands.run(typed, new KeptFiles(terminal, footing.files)));
+                (typed, terminal) ->
+                        administration.commands.run(typed, new PkiDirectoryTerminal(terminal, runtime.files)));
         started.add("console", console);
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
-        readiness.begin(); // last, because a script that sees READY may run a command immediately
+        readiness.start(); // last, because a script that sees READY may run a command immediately
     }
 
     @Override

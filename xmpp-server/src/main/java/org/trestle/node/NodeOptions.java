@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.acme.AcmeConfig;
-import org.trestle.node.alarms.out.OutConfig;
+import org.trestle.node.alarms.notify.NotificationConfig;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.ConfigurationException;
@@ -31,7 +31,7 @@ record NodeOptions(
         WebConfig web,
         SshConfig ssh,
         AcmeConfig acme,
-        OutConfig alarms,
+        NotificationConfig alarms,
         Map<String, String> given) {
 
     /**
@@ -50,7 +50,7 @@ record NodeOptions(
                 WebConfig.read(options),
                 SshConfig.read(options),
                 AcmeConfig.read(options),
-                OutConfig.read(options),
+                NotificationConfig.read(options),
                 options.given());
         all.checkShared(options);
         return all;
@@ -69,7 +69,7 @@ record NodeOptions(
                                 turn.port(),
                                 turn.tlsPort())
                         .anyMatch(port -> port == listen.shared())) {
-            throw options.wrong("trestle.listen.shared", "null, or a port that no other option in this file uses");
+            throw options.invalid("trestle.listen.shared", "null, or a port that no other option in this file uses");
         }
     }
 }

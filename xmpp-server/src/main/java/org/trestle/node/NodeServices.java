@@ -10,141 +10,144 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.node.acme.Acme;
-import org.trestle.node.acme.AcmeRows;
-import org.trestle.node.acme.Challenges;
+import org.trestle.node.acme.AcmeChallengeStore;
+import org.trestle.node.acme.AcmeRenewer;
+import org.trestle.node.acme.AcmeStore;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.dns.Resolver;
-import org.trestle.node.people.Entries;
-import org.trestle.node.people.LoginJournal;
-import org.trestle.node.people.People;
-import org.trestle.node.pki.DomainFiles;
-import org.trestle.node.pki.NodeKeys;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.DomainCertificateRenewer;
+import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.pki.Preflight;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.sessions.DirectorySessionLister;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.SessionQuery;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
 import org.trestle.node.turn.TurnMeters;
 import org.trestle.node.turn.TurnService;
 import org.trestle.node.turn.TurnTables;
-import org.trestle.node.turn.other.OfferedRelays;
-import org.trestle.node.turn.other.OtherRelays;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.turn.external.OfferedRelays;
 import org.trestle.node.xmpp.LoginMechanisms;
-import org.trestle.node.xmpp.XmppOptions;
+import org.trestle.node.xmpp.XmppController;
 import org.trestle.node.xmpp.XmppService;
-import org.trestle.node.xmpp.XmppSwitch;
-import org.trestle.turn.policy.Network;
+import org.trestle.node.xmpp.XmppSettingsFactory;
+import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.session.ReservedAddresses;
 
 /** Builds a node's services, XMPP and the TURN relay, and their certificates. */
 final class NodeServices {
-    final NodeChanges changes;
-    final Resolver resolver;
-    final Challenges challenges;
-    final NodeKeys keys;
+    final NodeStateManager changes;
+    final DnsResolver resolver;
+    final AcmeChallengeStore challenges;
+    final NodeCertificates keys;
     final TurnTables turnTables;
     final ClusterRelays relays;
     final TurnService turn;
-    final ExecutorService desk;
+    final ExecutorService queryExecutor;
     final LoginJournal journal;
-    final OtherRelays others;
-    final XmppOptions offers;
+    final ExternalTurnServerStore externalRelays;
+    final XmppSettingsFactory xmppSettings;
     final HandshakeGate gate;
     final XmppService service;
-    final XmppSwitch xmpp;
-    final People people;
-    final DomainFiles domainFiles;
-    final Acme acme;
+    final XmppController xmpp;
+    final SessionQuery sessions;
+    final DomainCertificateRenewer domainFiles;
+    final AcmeRenewer acme;
 
-    NodeServices(NodeOptions options, Footing footing, NodeAccess access, Started started)
+    NodeServices(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ShutdownStack started)
             throws IOException, PkiException, ConsoleException {
         NodeConfig config = options.node();
-        ClusterNode cluster = footing.cluster;
-        Timers timers = footing.timers;
-        SharedSettings settings = footing.settings;
-        changes = new NodeChanges(config.data(), footing.state, footing.files::remove, footing.metrics);
-        resolver = new Resolver(() -> changes.now().dns(), Resolver::ofTheMachine);
-        AcmeRows issued = new AcmeRows(cluster.tables());
-        challenges = new Challenges(cluster.tables(), timers::now);
-        keys = new NodeKeys(
+        ClusterNode cluster = runtime.cluster;
+        Timers timers = runtime.timers;
+        SharedSettings settings = runtime.settings;
+        changes = new NodeStateManager(config.data(), runtime.state, runtime.files::remove, runtime.metrics);
+        resolver = new DnsResolver(() -> changes.current().dns(), DnsResolver::readSystemResolvers);
+        AcmeStore issued = new AcmeStore(cluster.tables());
+        challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
+        keys = new NodeCertificates(
                 config,
-                footing.files,
+                runtime.files,
                 settings,
-                footing.state,
+                runtime.state,
                 now -> options.acme().enabled() ? issued.identity(now) : null,
                 timers::now);
         cluster.services(() -> {
             ServerIdentity own = keys.own();
             return new TlsCredential(own.key(), own.chain());
         });
-        turnTables = new TurnTables(cluster.tables(), footing.random);
-        relays = new ClusterRelays(cluster, turnTables, timers, footing.metrics);
-        turn = new TurnService(new TurnService.Parts(
+        turnTables = new TurnTables(cluster.tables(), runtime.random);
+        relays = new ClusterRelays(cluster, turnTables, timers, runtime.metrics);
+        turn = new TurnService(new TurnService.Dependencies(
                 config,
                 options.turn(),
                 cluster,
                 turnTables,
                 relays,
-                footing.files,
+                runtime.files,
                 keys::own,
                 changes,
                 resolver::addresses,
                 timers));
         keys.onReload(turn::refresh);
-        started.add("turn meters", new TurnMeters(turn, footing.metrics));
-        desk = LoginMechanisms.desk();
-        started.add("people", desk::shutdownNow);
-        journal = new LoginJournal(desk, System::currentTimeMillis);
-        others = new OtherRelays(cluster.tables(), resolver::addresses);
-        offers = new XmppOptions(
+        started.add("turn meters", new TurnMeters(turn, runtime.metrics));
+        queryExecutor = LoginMechanisms.newQueryExecutor();
+        started.add("people", queryExecutor::shutdownNow);
+        journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
+        externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
+        xmppSettings = new XmppSettingsFactory(
                 config,
                 options.xmpp(),
                 keys.keys(),
                 access.authorities,
-                new OfferedRelays(relays, others, timers::now),
+                new OfferedRelays(relays, externalRelays, timers::now),
                 journal,
-                BufferBudgets.ofNode(footing.metrics));
+                BufferBudgets.ofNode(runtime.metrics));
         ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());
         started.add("reserved addresses", infrastructure);
-        List<Network> reserved = options.xmpp().limits().reservedNetworks();
+        List<IpNetwork> reserved = options.xmpp().limits().reservedNetworks();
         gate = new HandshakeGate(
                 HandshakeLimits.ofThisNode(),
                 infrastructure.or(
                         peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
                 timers::nanos,
-                footing.metrics);
+                runtime.metrics);
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(
-                        offers.settings(listening).withGate(gate),
+                        xmppSettings.settings(listening).withGate(gate),
                         cluster,
                         access.mechanisms,
                         access.accounts,
                         access.callBridges,
-                        footing.loops,
+                        runtime.loops,
                         timers,
-                        footing.metrics));
-        xmpp = new XmppSwitch(new XmppSwitch.Parts(options.xmpp(), cluster, settings, keys, service, changes));
-        Entries entries = new Entries(cluster.directory(), access.accounts, access.callBridges, settings);
-        people = new People(cluster, entries, service::online, journal, desk);
-        domainFiles = new DomainFiles(settings, Preflight.of(config), timers::now, footing.metrics);
-        acme = new Acme(
-                new Acme.Parts(
+                        runtime.metrics));
+        xmpp = new XmppController(
+                new XmppController.Dependencies(options.xmpp(), cluster, settings, keys, service, changes));
+        DirectorySessionLister entries =
+                new DirectorySessionLister(cluster.directory(), access.accounts, access.callBridges, settings);
+        sessions = new SessionQuery(cluster, entries, service::online, journal, queryExecutor);
+        domainFiles =
+                new DomainCertificateRenewer(settings, CertificateValidator.of(config), timers::now, runtime.metrics);
+        acme = new AcmeRenewer(
+                new AcmeRenewer.Parts(
                         options.acme(),
                         cluster,
                         settings,
                         issued,
                         challenges,
-                        Preflight.of(config),
+                        CertificateValidator.of(config),
                         config.listen().shared() != 0,
-                        () -> changes.now().certificate() == null
+                        () -> changes.current().certificate() == null
                                 && config.tls().key() == null,
-                        () -> changes.later(xmpp::renew),
+                        () -> changes.submit(xmpp::renew),
                         timers::now),
-                footing.metrics);
+                runtime.metrics);
         started.add("ACME client", acme);
     }
 }

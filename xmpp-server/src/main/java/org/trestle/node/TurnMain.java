@@ -24,25 +24,25 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.logs.Logs;
+import org.trestle.node.pki.CertificateSubject;
+import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.Certificates;
-import org.trestle.node.pki.FileWatch;
+import org.trestle.node.pki.FileChangeDetector;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.pki.Preflight;
-import org.trestle.node.pki.Subject;
-import org.trestle.node.ports.Listening;
+import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.NodeRelay;
-import org.trestle.node.turn.RelayAddresses;
+import org.trestle.node.turn.RelayAddressPlanner;
+import org.trestle.node.turn.RelayHeapLimit;
+import org.trestle.node.turn.RelayLauncher;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnMemory;
 import org.trestle.node.turn.TurnService;
-import org.trestle.node.turn.TurnStart;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.AlternateServers;
 
 /**
  * The entry point of {@code trestle turn --config FILE}, which runs a standalone TURN relay with the users and keys in
@@ -54,7 +54,7 @@ public final class TurnMain {
     }
 
     private static final Logger log = LoggerFactory.getLogger(TurnMain.class);
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
     private static final String USAGE = """
             trestle turn --config FILE
               --config FILE  the relay's configuration, including users and keys: trestle.turn { … }
@@ -63,8 +63,8 @@ public final class TurnMain {
     private TurnMain() {}
 
     public static void main(String[] words) {
-        System.exit(
-                Main.orEnd(() -> run(Main.typed(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+        System.exit(Main.runOrFail(
+                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
     }
 
     static int run(List<String> words, PrintStream out, PrintStream err) {
@@ -80,14 +80,14 @@ public final class TurnMain {
             }
             NodeOptions config = NodeOptions.load(file, null);
             Logs.set(config.node().log());
-            TurnMemory.ask(config.turn());
-            warnOfReaders(file, config.turn());
-            NativeParts.place(config.node().data());
+            RelayHeapLimit.apply(config.turn());
+            warnIfWorldReadable(file, config.turn());
+            NativeLibraryDirectory.choose(config.node().data());
             serve(config);
             return 0;
         } catch (ConfigurationException | ConsoleException | PkiException wrong) {
             err.println("trestle: cannot start the relay: " + wrong.getMessage());
-            return wrong instanceof ConfigurationException ? ServiceManager.wrongConfiguration() : 1;
+            return wrong instanceof ConfigurationException ? SystemdNotifier.configurationExitCode() : 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             return 1;
@@ -101,11 +101,11 @@ public final class TurnMain {
         return words.size() == 2 && words.get(0).equals("--config") ? Main.path(words.get(1)) : null;
     }
 
-    private static void warnOfReaders(Path file, TurnConfig turn) {
+    private static void warnIfWorldReadable(Path file, TurnConfig turn) {
         boolean secrets = !turn.users().isEmpty() || !turn.keys().isEmpty();
-        String complaint = secrets ? SecretFile.complaint(file) : null;
-        if (complaint != null) {
-            log.warn("{}", complaint);
+        String warning = secrets ? SecretFileCheck.warning(file) : null;
+        if (warning != null) {
+            log.warn("{}", warning);
         }
     }
 
@@ -115,14 +115,14 @@ public final class TurnMain {
         ServerKeys keys = new ServerKeys(source.read(null));
         List<String> objections = config.turn().tls().key() == null
                 ? List.of()
-                : Preflight.of(config.node()).objections(keys.own(), null, Instant.now());
+                : CertificateValidator.of(config.node()).objections(keys.own(), null, Instant.now());
         if (!objections.isEmpty()) {
             log.warn(
                     "clients will reject the certificate {}: {}",
                     keys.own().certificateFile(),
                     String.join("; ", objections));
         }
-        Hangup.each(() -> renew(source, keys));
+        SighupHandler.install(() -> renew(source, keys));
         NodeRelay relay = start(config, plan, keys);
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()
@@ -135,12 +135,13 @@ public final class TurnMain {
                         "stop"));
         log.info(
                 "READY TURN relay on {} port {}{}",
-                relay.plan().words(),
+                relay.plan().listenSpecs(),
                 relay.plan().port(),
                 relay.plan().tlsPort() == 0 ? "" : ", TLS " + relay.plan().tlsPort());
-        ServiceManager.ready();
-        FileWatch watch = new FileWatch(() -> Renewal.files(config.turn().tls()));
-        while (!stopped.await(Renewal.LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
+        SystemdNotifier.ready();
+        FileChangeDetector watch = new FileChangeDetector(
+                () -> CertificateReloader.files(config.turn().tls()));
+        while (!stopped.await(CertificateReloader.POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
             if (watch.changed()) {
                 renew(source, keys);
             }
@@ -162,7 +163,7 @@ public final class TurnMain {
 
     private static void awaitQuietly(CountDownLatch latch) {
         try {
-            if (!latch.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!latch.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 log.warn("the relay did not stop in time");
             }
         } catch (InterruptedException stopping) {
@@ -171,35 +172,35 @@ public final class TurnMain {
     }
 
     private static RelayPlan plan(NodeOptions config) throws ConsoleException {
-        return RelayAddresses.plan(
+        return RelayAddressPlanner.plan(
                 config.turn(),
                 TurnState.AS_CONFIGURED,
                 config.node().listen().address(),
                 config.node().node().client().host(),
-                words -> Listening.of(words).addresses());
+                words -> ListenAddresses.of(words).addresses());
     }
 
     private static NodeRelay start(NodeOptions config, RelayPlan plan, ServerKeys keys) throws ConsoleException {
         TurnConfig turn = config.turn();
-        TurnStart.check(plan, null);
-        CredentialBook users = CredentialBook.of(turn.users());
-        CredentialBook book = new CredentialBook(users.users(), turn.keys(), Map.of());
+        RelayLauncher.check(plan, null);
+        CredentialSnapshot users = CredentialSnapshot.of(turn.users());
+        CredentialSnapshot book = new CredentialSnapshot(users.users(), turn.keys(), Map.of());
         if (turn.users().isEmpty() && turn.keys().isEmpty()) {
             log.warn("no client can use this relay: trestle.turn.users and trestle.turn.keys are empty");
         }
-        return Await.part(
+        return Await.local(
                 NodeRelay.start(
                         plan,
-                        new NodeRelay.Parts(
+                        new NodeRelay.Dependencies(
                                 turn.realm() == null ? TurnService.REALM : turn.realm(),
                                 () -> book,
-                                Alternates.NONE,
-                                new RelayJournal(System::currentTimeMillis),
+                                AlternateServers.NONE,
+                                new RelayEventLogger(System::currentTimeMillis),
                                 keys,
                                 Set.of(),
                                 List::of)),
-                Duration.ofSeconds(PATIENCE_SECONDS),
-                "its ports did not open within " + PATIENCE_SECONDS + " s");
+                Duration.ofSeconds(TIMEOUT_SECONDS),
+                "its ports did not open within " + TIMEOUT_SECONDS + " s");
     }
 
     /**
@@ -209,13 +210,13 @@ public final class TurnMain {
     private static IdentitySource source(NodeOptions config, RelayPlan plan) throws PkiException {
         NodeConfig.Tls tls = config.turn().tls();
         ServerIdentity made = tls.key() == null ? selfSigned(plan) : null;
-        return new IdentitySource(new IdentitySource.Parts(
+        return new IdentitySource(new IdentitySource.Dependencies(
                 "the relay's",
                 "turn",
                 null,
                 tls,
                 () -> Objects.requireNonNull(made),
-                Preflight.of(config.node()),
+                CertificateValidator.of(config.node()),
                 Instant::now));
     }
 
@@ -225,7 +226,7 @@ public final class TurnMain {
             names.add(address.getHostAddress());
         }
         Certificates.KeyAndCertificate made =
-                Certificates.selfSigned(Subject.of(List.copyOf(names)), Instant.now(), new SecureRandom());
+                Certificates.selfSigned(CertificateSubject.of(List.copyOf(names)), Instant.now(), new SecureRandom());
         return new ServerIdentity(made.key(), List.of(made.certificate()), "self.key", "self.crt", null);
     }
 }

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class AcceptGuardTest {
-    private final Tally<Admission.Event> counters = new Tally<>(Admission.Event.class);
+    private final EventCounters<Admission.Event> counters = new EventCounters<>(Admission.Event.class);
     private final EmbeddedChannel port = new EmbeddedChannel(new AcceptGuard(counters));
 
     private void fails() {
@@ -33,7 +33,7 @@ final class AcceptGuardTest {
         assertFalse(port.config().isAutoRead(), "the port goes on trying");
     }
 
-    private void restsFor(Duration rest) {
+    private void assertBackoff(Duration rest) {
         port.advanceTimeBy(rest.toMillis() - 1, TimeUnit.MILLISECONDS);
         port.runScheduledPendingTasks();
         assertFalse(port.config().isAutoRead(), "the port has not rested for " + rest);
@@ -43,37 +43,37 @@ final class AcceptGuardTest {
     }
 
     @Test
-    void aPortThatCannotTakeConnectionsRestsLongerEachTime() {
+    void backsOffExponentially() {
         port.freezeTime();
-        for (Duration rest = AcceptGuard.SHORTEST_REST;
-                rest.compareTo(AcceptGuard.LONGEST_REST) < 0;
+        for (Duration rest = AcceptGuard.MIN_BACKOFF;
+                rest.compareTo(AcceptGuard.MAX_BACKOFF) < 0;
                 rest = rest.multipliedBy(2)) {
             fails();
-            restsFor(rest);
+            assertBackoff(rest);
         }
         fails();
-        restsFor(AcceptGuard.LONGEST_REST);
+        assertBackoff(AcceptGuard.MAX_BACKOFF);
         fails();
-        restsFor(AcceptGuard.LONGEST_REST);
+        assertBackoff(AcceptGuard.MAX_BACKOFF);
         assertEquals(8, counters.total(Admission.Event.ACCEPT_FAILED));
         port.writeInbound("a connection");
         assertNotNull(port.readInbound());
         fails();
-        restsFor(AcceptGuard.SHORTEST_REST);
+        assertBackoff(AcceptGuard.MIN_BACKOFF);
     }
 
     @Test
-    void severalFailuresAtOnceAreOneRest() {
+    void simultaneousFailuresCauseOneBackoff() {
         port.freezeTime();
         fails();
         fails();
-        restsFor(AcceptGuard.SHORTEST_REST);
+        assertBackoff(AcceptGuard.MIN_BACKOFF);
         fails();
-        restsFor(AcceptGuard.SHORTEST_REST.multipliedBy(2));
+        assertBackoff(AcceptGuard.MIN_BACKOFF.multipliedBy(2));
     }
 
     @Test
-    void mistakesOfOursAreNotHidden() {
+    void propagatesInternalErrors() {
         port.pipeline().fireExceptionCaught(new IllegalStateException("a mistake"));
         assertThrows(IllegalStateException.class, port::checkException);
         assertTrue(port.config().isAutoRead());

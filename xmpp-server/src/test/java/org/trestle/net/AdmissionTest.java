@@ -17,31 +17,31 @@ import org.junit.jupiter.api.Test;
 final class AdmissionTest {
 
     @Test
-    void aNetworkOfOneHostIsOnePeer() throws UnknownHostException {
-        Tally<Admission.Event> counters = new Tally<>(Admission.Event.class);
+    void anIpv6NetworkCountsAsOnePeer() throws UnknownHostException {
+        EventCounters<Admission.Event> counters = new EventCounters<>(Admission.Event.class);
         Admission admission = new Admission(10, 1, counters);
         AtomicInteger closed = new AtomicInteger();
         Admission.Ticket oldest =
                 Objects.requireNonNull(admission.admit(peer("2001:db8:1:2:ffff::2"), closed::incrementAndGet));
         Admission.Ticket first = Objects.requireNonNull(admission.admit(peer("2001:db8:1:2::1"), () -> {}));
         assertEquals(1, closed.get(), "it is no other peer");
-        oldest.giveBack();
+        oldest.release();
         assertNotNull(admission.admit(peer("2001:db8:1:3::1"), () -> {}));
         assertNotNull(admission.admit(peer("192.0.2.1"), () -> {}));
         first.authenticated();
         first.authenticated();
         assertNotNull(admission.admit(peer("2001:db8:1:2::2"), () -> {}));
         assertEquals(4, admission.connections());
-        first.giveBack();
-        first.giveBack();
+        first.release();
+        first.release();
         assertEquals(3, admission.connections());
         assertNotNull(admission.admit(peer("2001:db8:1:2::3"), () -> {}));
         assertEquals(2, counters.total(Admission.Event.DISPLACED));
     }
 
     @Test
-    void whenAllIsFullTheOldestStrangerMakesRoom() throws Exception {
-        Tally<Admission.Event> counters = new Tally<>(Admission.Event.class);
+    void displacesTheOldestUnauthenticatedConnection() throws Exception {
+        EventCounters<Admission.Event> counters = new EventCounters<>(Admission.Event.class);
         Admission admission = new Admission(2, 2, counters);
         AtomicInteger closed = new AtomicInteger();
         Admission.Ticket friend = Objects.requireNonNull(admission.admit(peer("192.0.2.1"), closed::incrementAndGet));
@@ -49,7 +49,7 @@ final class AdmissionTest {
         Admission.Ticket oldest = Objects.requireNonNull(admission.admit(peer("192.0.2.2"), closed::incrementAndGet));
         Admission.Ticket last = Objects.requireNonNull(admission.admit(peer("192.0.2.3"), () -> {}));
         assertEquals(1, closed.get());
-        oldest.giveBack();
+        oldest.release();
         assertEquals(2, admission.connections());
         last.authenticated();
         assertNull(admission.admit(peer("192.0.2.4"), () -> {}), "nobody who is known has to go");
@@ -60,14 +60,14 @@ final class AdmissionTest {
 
     @Test
     void aClosedPortIsEmptyWhenTheLastConnectionIsOver() throws Exception {
-        Admission admission = new Admission(10, 10, new Tally<>(Admission.Event.class));
+        Admission admission = new Admission(10, 10, new EventCounters<>(Admission.Event.class));
         Admission.Ticket first = Objects.requireNonNull(admission.admit(peer("192.0.2.1"), () -> {}));
         Admission.Ticket second = Objects.requireNonNull(admission.admit(peer("192.0.2.1"), () -> {}));
         CompletableFuture<Void> empty = admission.close().toCompletableFuture();
         assertNull(admission.admit(peer("192.0.2.2"), () -> {}));
-        first.giveBack();
+        first.release();
         assertFalse(empty.isDone());
-        second.giveBack();
+        second.release();
         assertTrue(empty.isDone());
     }
 

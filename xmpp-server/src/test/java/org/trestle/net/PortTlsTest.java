@@ -11,28 +11,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.pki.Authority;
-import org.trestle.node.pki.Authority.Issued;
-import org.trestle.node.pki.Authority.Wish;
 import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiFile;
+import org.trestle.node.pki.TestCa;
+import org.trestle.node.pki.TestCa.CertificateSpec;
+import org.trestle.node.pki.TestCa.Issued;
 
 final class PortTlsTest {
-    private final Authority root = Authority.root("Root");
+    private final TestCa root = TestCa.root("Root");
     private final List<ServerTls.Provider> made = new ArrayList<>();
 
     PortTlsTest() throws Exception {}
 
     @Test
-    void theOtherKindIsMadeWhenAKeyNeedsIt() throws Exception {
-        ServerIdentity usual = identity(Authority.ec("secp256r1"));
+    void createsTheJdkContextOnDemand() throws Exception {
+        ServerIdentity usual = identity(TestCa.ec("secp256r1"));
         ServerKeys keys = new ServerKeys(usual);
         PortTls port = port(keys);
         SslContext first = port.get();
         assertEquals(List.of(ServerTls.Provider.AUTO), made);
 
-        keys.replace(identity(Authority.key("Ed25519")), Map.of());
+        keys.replace(identity(TestCa.key("Ed25519")), Map.of());
         SslContext other = port.get();
         assertNotSame(first, other);
         assertSame(other, port.get());
@@ -43,8 +43,8 @@ final class PortTlsTest {
     }
 
     @Test
-    void whatTheNodeHasAtItsStartWaitsForNoConnection() throws Exception {
-        port(new ServerKeys(identity(Authority.key("Ed25519"))));
+    void createsTheJdkContextAtStartupIfNeeded() throws Exception {
+        port(new ServerKeys(identity(TestCa.key("Ed25519"))));
         assertEquals(List.of(ServerTls.Provider.AUTO, ServerTls.Provider.JDK), made);
     }
 
@@ -56,7 +56,7 @@ final class PortTlsTest {
     }
 
     private ServerIdentity identity(KeyPair key) throws Exception {
-        Issued issued = root.issue(new Wish("CN=a", "example.com").with(key));
+        Issued issued = root.issue(new CertificateSpec("CN=a", "example.com").with(key));
         return IdentityFiles.read(
                 new PkiFile("a.key", issued.keyPem()),
                 new PkiFile("a.crt", PemText.write(issued.holder(), root.certificate())),

@@ -16,14 +16,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.Certificates.KeyAndCertificate;
-import org.trestle.node.pki.Engines;
-import org.trestle.node.pki.Subject;
+import org.trestle.node.pki.InMemoryHandshake;
 
 final class ServerKeysTest {
     @Test
-    void shownByTheNameThatTheClientAsksFor() throws Exception {
+    void selectsTheCertificateByServerName() throws Exception {
         ServerKeys keys = new ServerKeys(identity("example.com"));
         assertEquals("CN=example.com", shown(keys, "example.net"));
         keys.replace(identity("example.com"), Map.of("example.net", identity("example.net")));
@@ -42,7 +42,8 @@ final class ServerKeysTest {
     }
 
     private static ServerIdentity identity(String name) {
-        KeyAndCertificate made = Certificates.selfSigned(Subject.of(List.of(name)), Instant.now(), new SecureRandom());
+        KeyAndCertificate made =
+                Certificates.selfSigned(CertificateSubject.of(List.of(name)), Instant.now(), new SecureRandom());
         return new ServerIdentity(made.key(), List.of(made.certificate()), "a.key", "a.crt", null);
     }
 
@@ -51,12 +52,14 @@ final class ServerKeysTest {
     }
 
     /** Returns the subject of the certificate that the server presents to a client that requests this name. */
-    private static String shown(ServerKeys keys, @Nullable String asked, @Nullable String said) throws Exception {
+    private static String shown(ServerKeys keys, @Nullable String asked, @Nullable String headerDomain)
+            throws Exception {
         SSLContext server = SSLContext.getInstance("TLS");
         server.init(new KeyManager[] {keys}, null, null);
         SSLContext client = SSLContext.getInstance("TLS");
-        client.init(null, new TrustManager[] {new Anybody()}, null);
-        SSLEngine serving = said == null ? server.createSSLEngine() : server.createSSLEngine(said, 5222);
+        client.init(null, new TrustManager[] {new AcceptAllTrustManager()}, null);
+        SSLEngine serving =
+                headerDomain == null ? server.createSSLEngine() : server.createSSLEngine(headerDomain, 5222);
         serving.setUseClientMode(false);
         SSLEngine asking = client.createSSLEngine();
         asking.setUseClientMode(true);
@@ -65,13 +68,13 @@ final class ServerKeysTest {
             parameters.setServerNames(List.of(new SNIHostName(asked)));
             asking.setSSLParameters(parameters);
         }
-        Engines.handshake(asking, serving);
+        InMemoryHandshake.handshake(asking, serving);
         X509Certificate certificate = (X509Certificate) asking.getSession().getPeerCertificates()[0];
         return certificate.getSubjectX500Principal().getName();
     }
 
     /** Accepts any issuer, because the tests inspect only the subject. */
-    private static final class Anybody implements X509TrustManager {
+    private static final class AcceptAllTrustManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type) {}
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.net.InetAddress;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.auth.attempts.Subscriber;
-import org.trestle.turn.relay.AddressCounts;
+import org.trestle.auth.attempts.AddressKey;
+import org.trestle.turn.relay.PerAddressLimiter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
@@ -27,9 +27,9 @@ final class SubscriberTest {
     void countsAsTheSameForAllPorts(String one, String other, boolean same) throws Exception {
         InetAddress first = InetAddress.getByName(one);
         InetAddress second = InetAddress.getByName(other);
-        assertEquals(same, Subscriber.of(first).equals(Subscriber.of(second)));
-        AddressCounts relay = new AddressCounts(1);
-        relay.take(TransportAddress.of(first, 4000));
-        assertEquals(same, !relay.take(TransportAddress.of(second, 5000)));
+        assertEquals(same, AddressKey.of(first).equals(AddressKey.of(second)));
+        PerAddressLimiter relay = new PerAddressLimiter(1);
+        relay.tryAcquire(TransportAddress.of(first, 4000));
+        assertEquals(same, !relay.tryAcquire(TransportAddress.of(second, 5000)));
     }
 }

@@ -36,22 +36,22 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
-import org.trestle.node.acme.Acme;
+import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.AcmeConfig;
-import org.trestle.node.acme.AcmeConfig.Way;
-import org.trestle.node.acme.AcmeRows;
+import org.trestle.node.acme.AcmeConfig.ChallengeType;
+import org.trestle.node.acme.AcmeRenewer;
 import org.trestle.node.acme.AcmeServer;
-import org.trestle.node.acme.ChallengeOnPort;
-import org.trestle.node.acme.ChallengeRoute;
-import org.trestle.node.acme.Challenges;
-import org.trestle.node.pki.Concern;
+import org.trestle.node.acme.AcmeStore;
+import org.trestle.node.acme.HttpChallengeRoute;
+import org.trestle.node.acme.TlsAlpnChallengeService;
+import org.trestle.node.pki.CertificateProblem;
+import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.pki.Preflight;
 
 /** Tests ACME with two nodes of one cluster and a CA that alternates its validation requests between them. */
 @Timeout(120)
 final class AcmeTest {
-    private static final Preflight PREFLIGHT = new Preflight(ServerTls.Provider.AUTO, null);
+    private static final CertificateValidator PREFLIGHT = new CertificateValidator(ServerTls.Provider.AUTO, null);
 
     @TempDir
     Path data;
@@ -60,8 +60,8 @@ final class AcmeTest {
     private final List<AutoCloseable> open = new ArrayList<>();
     private volatile Duration later = Duration.ZERO;
     private FakeNode node;
-    private AcmeRows rows;
-    private AcmeServer authority;
+    private AcmeStore rows;
+    private AcmeServer ca;
 
     @BeforeEach
     void start() throws Exception {
@@ -71,10 +71,10 @@ final class AcmeTest {
                 .add(new org.trestle.node.settings.HostedDomain("bücher.example", null))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
-        rows = new AcmeRows(node.cluster().tables());
+        rows = new AcmeStore(node.cluster().tables());
         List<Integer> ports = List.of(listen(), listen());
-        authority = new AcmeServer(0, Map.of("http-01", ports, "tls-alpn-01", ports));
-        open.add(authority);
+        ca = new AcmeServer(0, Map.of("http-01", ports, "tls-alpn-01", ports));
+        open.add(ca);
     }
 
     private Instant now() {
@@ -83,9 +83,9 @@ final class AcmeTest {
 
     /** Opens one node's port, without the node's other services. */
     private int listen() throws Exception {
-        Challenges challenges = new Challenges(node.cluster().tables(), this::now);
+        AcmeChallengeStore challenges = new AcmeChallengeStore(node.cluster().tables(), this::now);
         HttpServer web = new HttpServer(new HttpServer.Settings(
-                List.of(new ChallengeRoute(challenges)),
+                List.of(new HttpChallengeRoute(challenges)),
                 () -> {
                     throw new IllegalStateException("HTTPS");
                 },
@@ -95,7 +95,7 @@ final class AcmeTest {
                         group,
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         new SharedPort.Settings(
-                                List.of(web, new ChallengeOnPort(challenges)),
+                                List.of(web, new TlsAlpnChallengeService(challenges)),
                                 "test",
                                 SharedPort.Proxies.NONE,
                                 SharedLimits.DEFAULT))
@@ -106,8 +106,8 @@ final class AcmeTest {
         return port.address().getPort();
     }
 
-    private Acme orders(Way way, String... names) {
-        return orders(node.cluster(), way, names);
+    private AcmeRenewer startAcme(ChallengeType way, String... names) {
+        return startAcme(node.cluster(), way, names);
     }
 
     /** Returns the same cluster as seen from its second node. */
@@ -120,19 +120,15 @@ final class AcmeTest {
                         method.getName().equals("self") ? FakeNode.SECOND : method.invoke(first, arguments));
     }
 
-    private Acme orders(Cluster cluster, Way way, String... names) {
-        Acme acme = new Acme(
-                new Acme.Parts(
+    private AcmeRenewer startAcme(Cluster cluster, ChallengeType way, String... names) {
+        AcmeRenewer acme = new AcmeRenewer(
+                new AcmeRenewer.Parts(
                         new AcmeConfig(
-                                true,
-                                URI.create(authority.directory()),
-                                List.of("mailto:a@example.com"),
-                                List.of(names),
-                                way),
+                                true, URI.create(ca.directory()), List.of("mailto:a@example.com"), List.of(names), way),
                         cluster,
                         node.settings(),
                         rows,
-                        new Challenges(node.cluster().tables(), this::now),
+                        new AcmeChallengeStore(node.cluster().tables(), this::now),
                         PREFLIGHT,
                         true,
                         () -> true,
@@ -164,7 +160,7 @@ final class AcmeTest {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!done.getAsBoolean()) {
             if (System.nanoTime() > end) {
-                throw new AssertionError("the authority was asked for " + authority.log);
+                throw new AssertionError("the authority was asked for " + ca.log);
             }
             LockSupport.parkNanos(10_000_000);
         }
@@ -180,26 +176,25 @@ final class AcmeTest {
     }
 
     private long count(String line) {
-        return authority.log.stream().filter(line::equals).count();
+        return ca.log.stream().filter(line::equals).count();
     }
 
     @Test
-    void namesAreProvedByHttpAndBadNoncesAreTriedAgain() throws Exception {
-        authority.badNonces.set(3);
-        Acme acme = orders(Way.HTTP_01);
+    void validatesByHttpAndRetriesBadNonces() throws Exception {
+        ca.badNonces.set(3);
+        AcmeRenewer acme = startAcme(ChallengeType.HTTP_01);
         ServerIdentity issued = awaitIssued();
         assertEquals(List.of("example.com", "xn--bcher-kva.example"), HostNames.all(issued.certificate()));
         assertEquals(2, issued.chain().size());
-        assertTrue(
-                authority.log.containsAll(List.of("http-01 example.com valid", "http-01 xn--bcher-kva.example valid")));
+        assertTrue(ca.log.containsAll(List.of("http-01 example.com valid", "http-01 xn--bcher-kva.example valid")));
         assertEquals(List.of(), acme.concerns());
     }
 
     @Test
-    void namesAreProvedInTlsAndRenewedAtTwoThirdsOfTheirTime() throws Exception {
-        Acme acme = orders(Way.AUTO);
+    void validatesByTlsAlpnAndRenewsAtTwoThirdsOfLifetime() throws Exception {
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
         ServerIdentity first = awaitIssued();
-        assertTrue(authority.log.contains("tls-alpn-01 xn--bcher-kva.example valid"));
+        assertTrue(ca.log.contains("tls-alpn-01 xn--bcher-kva.example valid"));
         later = Duration.ofDays(59);
         acme.now();
         later = Duration.ofDays(61);
@@ -211,8 +206,8 @@ final class AcmeTest {
 
     @Test
     void oneNodeOrdersForAll() throws Exception {
-        Acme one = orders(Way.AUTO);
-        Acme two = orders(fromTheSecond(), Way.AUTO);
+        AcmeRenewer one = startAcme(ChallengeType.AUTO);
+        AcmeRenewer two = startAcme(fromTheSecond(), ChallengeType.AUTO);
         awaitIssued();
         one.now();
         two.now();
@@ -223,43 +218,43 @@ final class AcmeTest {
     }
 
     @Test
-    void whatTheAuthoritySaysIsAnAlarmAndItIsNotAskedAgainAtOnce() throws Exception {
-        authority.refused.put("example.com", "Error creating new order :: policy forbids issuing for example.com");
-        Acme acme = orders(Way.AUTO);
+    void caErrorRaisesAlarmAndIsNotRetriedImmediately() throws Exception {
+        ca.refused.put("example.com", "Error creating new order :: policy forbids issuing for example.com");
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
         await(() -> !acme.concerns().isEmpty());
-        Concern concern = acme.concerns().get(0);
+        CertificateProblem concern = acme.concerns().get(0);
         assertEquals(
                 "no certificate was issued by 127.0.0.1: Error creating new order :: policy forbids issuing for example.com",
-                concern.words());
+                concern.message());
         assertTrue(
-                concern.cure().startsWith("the certificate authority does not issue certificates for this name"),
-                concern.cure());
+                concern.remedy().startsWith("the certificate authority does not issue certificates for this name"),
+                concern.remedy());
         assertNull(issued());
         assertEquals(1, count("newOrder"));
 
-        authority.refused.clear();
+        ca.refused.clear();
         acme.now();
         awaitIssued();
         assertEquals(List.of(), acme.concerns());
     }
 
     @Test
-    void aNameThatLeadsElsewhereIsTold() throws Exception {
-        authority.close();
-        authority = new AcmeServer(0, Map.of());
-        open.add(authority);
-        Acme acme = orders(Way.HTTP_01, "gone.example.com");
+    void reportsNameThatResolvesElsewhere() throws Exception {
+        ca.close();
+        ca = new AcmeServer(0, Map.of());
+        open.add(ca);
+        AcmeRenewer acme = startAcme(ChallengeType.HTTP_01, "gone.example.com");
         await(() -> !acme.concerns().isEmpty());
-        String words = acme.concerns().get(0).words();
+        String words = acme.concerns().get(0).message();
         assertTrue(words.contains("gone.example.com (http-01): no valid A records found for gone.example.com"), words);
-        assertFalse(new Challenges(node.cluster().tables(), this::now).authorization("any") != null);
+        assertFalse(new AcmeChallengeStore(node.cluster().tables(), this::now).authorization("any") != null);
     }
 
     @Test
-    void anAccountThatTheAuthorityHasLostIsMadeAnew() throws Exception {
-        Acme acme = orders(Way.AUTO);
+    void recreatesAccountThatTheCaHasLost() throws Exception {
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
         ServerIdentity first = awaitIssued();
-        authority.forgetAccounts();
+        ca.forgetAccounts();
         later = Duration.ofDays(61);
         acme.now();
         awaitIssuedAfter(first);

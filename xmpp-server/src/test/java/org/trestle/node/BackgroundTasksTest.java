@@ -15,8 +15,8 @@ import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.TaskAlarms;
 import org.trestle.node.journal.Journal;
-import org.trestle.node.settings.NodeChanges;
 import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.shell.ConsoleException;
 
 /** Failures that no operator is waiting for raise an alarm. */
@@ -42,12 +42,12 @@ final class BackgroundTasksTest {
 
     @Test
     void unattendedChange(@TempDir Path data) throws Exception {
-        try (NodeChanges changes = new NodeChanges(data, NodeState.read(data), folder -> {}, registry)) {
-            changes.unattended("renewal", () -> {
+        try (NodeStateManager changes = new NodeStateManager(data, NodeState.read(data), folder -> {}, registry)) {
+            changes.runMonitored("renewal", () -> {
                 throw new ConsoleException("the disk is full");
             });
             assertEquals(List.of("node/renewal"), failing());
-            changes.unattended("renewal", () -> {});
+            changes.runMonitored("renewal", () -> {});
             assertEquals(List.of(), failing());
         }
     }

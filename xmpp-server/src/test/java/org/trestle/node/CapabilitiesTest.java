@@ -7,19 +7,19 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
 
 class CapabilitiesTest {
     @Test
     void definitionsMatchTheCommandsOfARunningNode(@TempDir Path data) throws IOException {
-        Commands running = new FakeNode(data).commands();
-        Commands defined = Capabilities.described();
+        CommandDispatcher running = new FakeNode(data).commands();
+        CommandDispatcher defined = Capabilities.described();
         assertEquals(lines(running), lines(defined));
-        assertEquals(running.described(), defined.described());
+        assertEquals(running.helpJson(), defined.helpJson());
     }
 
-    private static List<String> lines(Commands commands) {
-        return commands.verbs().stream().map(Verb::line).toList();
+    private static List<String> lines(CommandDispatcher commands) {
+        return commands.commands().stream().map(ConsoleCommand::line).toList();
     }
 }

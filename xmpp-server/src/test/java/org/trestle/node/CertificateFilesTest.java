@@ -31,17 +31,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.pki.Authority;
-import org.trestle.node.pki.Authority.Issued;
-import org.trestle.node.pki.Authority.Wish;
-import org.trestle.node.pki.Concern;
-import org.trestle.node.pki.DomainFiles;
-import org.trestle.node.pki.FileArea.Role;
+import org.trestle.node.pki.CertificateProblem;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.DomainCertificateRenewer;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PemText;
+import org.trestle.node.pki.PkiDirectory.Role;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
-import org.trestle.node.pki.Preflight;
+import org.trestle.node.pki.TestCa;
+import org.trestle.node.pki.TestCa.CertificateSpec;
+import org.trestle.node.pki.TestCa.Issued;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
@@ -62,22 +62,22 @@ final class CertificateFilesTest {
     private String hidden = "";
 
     private FakeNode node;
-    private Authority root;
+    private TestCa root;
 
     @BeforeEach
-    void makes() throws Exception {
+    void setUp() throws Exception {
         node = new FakeNode(data);
         assertTrue(node.settings()
                 .domain("example.com")
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS)
                 .applied());
-        root = Authority.root("Root");
+        root = TestCa.root("Root");
         write("root.crt", PemText.write(root.certificate()));
     }
 
     @Test
-    void filesOfOneNameTakeNoPlaceOfEachOther() throws Exception {
+    void filesWithTheSameNameDoNotOverwriteEachOther() throws Exception {
         succeeds("pki csr privkey CN:example.com");
         byte[] requested = node.files().read("privkey.key");
         Issued xmpp = live("a", "example.com");
@@ -101,7 +101,7 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void aRenewedCertificateUnderTheSameNameIsAnotherOne() throws Exception {
+    void renewedCertificateWithTheSameNameIsInstalled() throws Exception {
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
         NodeState before = node.state();
@@ -115,7 +115,7 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void whatClientsWouldRefuseIsRefusedUnlessForced() throws Exception {
+    void rejectsUnacceptableCertificateUnlessForced() throws Exception {
         live("a", "other.example");
         fails("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
         assertTrue(
@@ -133,44 +133,44 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void aRenewalIsTakenFromWhereTheFilesCameFrom() throws Exception {
+    void readsRenewalFromSourceFiles() throws Exception {
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
-        IdentitySource source = new IdentitySource(new IdentitySource.Parts(
+        IdentitySource source = new IdentitySource(new IdentitySource.Dependencies(
                 "the node's",
                 "",
                 node.files(),
                 new NodeConfig.Tls(null, null, null),
                 () -> fail("there is one"),
-                new Preflight(ServerTls.Provider.AUTO, null),
+                new CertificateValidator(ServerTls.Provider.AUTO, null),
                 Instant::now));
         NodeState.Certificate before = Objects.requireNonNull(node.state().certificate());
         ServerIdentity shown = source.read(before);
-        assertNull(source.follow(before, shown, "example.com"), "nothing is new");
+        assertNull(source.installRenewed(before, shown, "example.com"), "nothing is new");
 
         Issued renewed = live("a", "example.com");
-        NodeState.Certificate after = source.follow(before, shown, "example.com");
+        NodeState.Certificate after = source.installRenewed(before, shown, "example.com");
         assertArrayEquals(PemText.write(renewed.holder()), installed(Objects.requireNonNull(after)));
         assertEquals(before.sources(), after.sources());
 
-        write("a/privkey.pem", PemText.write(Authority.ec("secp256r1").getPrivate()));
-        assertNull(source.follow(after, shown, "example.com"));
-        Concern concern = Objects.requireNonNull(source.concern());
-        assertEquals(Concern.Kind.NOT_RENEWED, concern.kind());
+        write("a/privkey.pem", PemText.write(TestCa.ec("secp256r1").getPrivate()));
+        assertNull(source.installRenewed(after, shown, "example.com"));
+        CertificateProblem concern = Objects.requireNonNull(source.problem());
+        assertEquals(CertificateProblem.Kind.NOT_RENEWED, concern.kind());
         assertTrue(
-                concern.words()
+                concern.message()
                         .endsWith("the key " + folder.resolve("a/privkey.pem") + " does not belong to the certificate "
                                 + folder.resolve("a/fullchain.pem")
                                 + ": use the key with which this certificate was requested"),
-                concern.words());
+                concern.message());
 
         live("a", "other.example");
-        assertNull(source.follow(after, shown, "example.com"));
-        String words = Objects.requireNonNull(source.concern()).words();
+        assertNull(source.installRenewed(after, shown, "example.com"));
+        String words = Objects.requireNonNull(source.problem()).message();
         assertTrue(words.contains("fullchain.pem: it is for other.example, not for example.com"), words);
         Files.delete(folder.resolve("a/fullchain.pem"));
-        assertNull(source.follow(after, shown, "example.com"));
-        assertNull(source.concern(), "many delete files that are installed");
+        assertNull(source.installRenewed(after, shown, "example.com"));
+        assertNull(source.problem(), "many delete files that are installed");
     }
 
     /**
@@ -178,7 +178,7 @@ final class CertificateFilesTest {
      * tests run as root.
      */
     @Test
-    void filesThatTheNodeCannotSeeAreNotFollowedAndThatIsTold() throws Exception {
+    void warnsThatUnreadableSourceFilesAreNotWatched() throws Exception {
         live("a", "example.com");
         Path link = folder.resolve("loop");
         Files.createSymbolicLink(link, link);
@@ -201,27 +201,30 @@ final class CertificateFilesTest {
     void aDomainsCertificateIsRenewedForAllNodes() throws Exception {
         live("a", "other.example");
         succeeds("xmpp multi_domain add other.example a/privkey.pem a/fullchain.pem root.crt");
-        DomainFiles files = new DomainFiles(
-                node.settings(), new Preflight(ServerTls.Provider.AUTO, null), Instant::now, new SimpleMeterRegistry());
+        DomainCertificateRenewer files = new DomainCertificateRenewer(
+                node.settings(),
+                new CertificateValidator(ServerTls.Provider.AUTO, null),
+                Instant::now,
+                new SimpleMeterRegistry());
         HostedDomain before = hosted();
         files.renew(node.state());
         assertEquals(before, hosted(), "nothing is new");
 
-        Issued older = root.issue(
-                new Wish("CN=other.example", "other.example").valid(Duration.ofDays(2), Duration.ofDays(90)));
+        Issued older = root.issue(new CertificateSpec("CN=other.example", "other.example")
+                .valid(Duration.ofDays(2), Duration.ofDays(90)));
         write("a/privkey.pem", older.keyPem());
         write("a/fullchain.pem", PemText.write(older.holder()));
         files.renew(node.state());
         assertEquals(before, hosted(), "another node has a newer one");
 
-        Issued newer =
-                root.issue(new Wish("CN=other.example", "other.example").valid(Duration.ZERO, Duration.ofDays(90)));
+        Issued newer = root.issue(
+                new CertificateSpec("CN=other.example", "other.example").valid(Duration.ZERO, Duration.ofDays(90)));
         write("a/fullchain.pem", PemText.write(newer.holder()));
         files.renew(node.state());
-        assertEquals("other.example", files.concerns().get(0).about(), "the key is still that of another one");
+        assertEquals("other.example", files.problems().get(0).about(), "the key is still that of another one");
         write("a/privkey.pem", newer.keyPem());
         files.renew(node.state());
-        assertEquals(List.of(), files.concerns());
+        assertEquals(List.of(), files.problems());
         assertEquals(
                 text(PemText.write(newer.holder())),
                 Objects.requireNonNull(hosted().identity()).certificate().pem());
@@ -238,10 +241,10 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void whatNobodyCouldShakeHandsWithIsRefused() throws Exception {
-        Issued host = root.issue(new Wish("CN=Host", "host.example.com"));
-        Issued issued =
-                new Authority("Host", host.key(), host.certificate()).issue(new Wish("CN=example.com", "example.com"));
+    void rejectsCertificateThatFailsEveryHandshake() throws Exception {
+        Issued host = root.issue(new CertificateSpec("CN=Host", "host.example.com"));
+        Issued issued = new TestCa("Host", host.key(), host.certificate())
+                .issue(new CertificateSpec("CN=example.com", "example.com"));
         write("a.key", issued.keyPem());
         write("a.crt", PemText.write(root.certificate(), issued.holder(), host.holder()));
         fails("xmpp certs a.key a.crt");
@@ -254,7 +257,7 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void namesThatAreMissingAreTold() throws Exception {
+    void reportsMissingNames() throws Exception {
         succeeds("xmpp multi_domain add third.example");
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
@@ -272,7 +275,7 @@ final class CertificateFilesTest {
 
     /** The records that "dns expected" prints point to this name. */
     @Test
-    void theNameOfANodeWithAnAddressAloneIsMissedToo() throws Exception {
+    void reportsMissingNameOfNodeThatHasOnlyAnAddress() throws Exception {
         node.host = null;
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
@@ -284,14 +287,14 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void aDomainTakesWhatItNeedsOfABundle() throws Exception {
-        Authority lower = root.below("Lower");
-        Issued issued = lower.issue(new Wish("CN=a", "other.example"));
+    void domainKeepsOnlyTheNeededCertificatesOfABundle() throws Exception {
+        TestCa lower = root.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=a", "other.example"));
         write("a.key", issued.keyPem());
         write("a.cer", issued.holder().getEncoded());
         StringBuilder all = new StringBuilder();
         for (int i = 0; i < 50; i++) {
-            all.append(text(PemText.write(Authority.root("Another " + i).certificate())));
+            all.append(text(PemText.write(TestCa.root("Another " + i).certificate())));
         }
         write(
                 "all.crt",
@@ -309,7 +312,7 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void aLockedKeyHereIsUnlockedOnTheNode() throws Exception {
+    void decryptsLocalKeyOntoTheNode() throws Exception {
         Issued issued = live("a", "example.com");
         byte[] locked = PemText.write(new JcaPKCS8Generator(
                         issued.key().getPrivate(),
@@ -328,9 +331,9 @@ final class CertificateFilesTest {
     }
 
     @Test
-    void aFileOfWindowsIsUnlockedIntoItsParts() throws Exception {
-        Authority lower = root.below("Lower");
-        Issued issued = lower.issue(new Wish("CN=a", "example.com"));
+    void unpacksPkcs12File() throws Exception {
+        TestCa lower = root.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=a", "example.com"));
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry("a", issued.key().getPrivate(), "sesame".toCharArray(), new Certificate[] {
@@ -353,14 +356,14 @@ final class CertificateFilesTest {
         succeeds("pki unlock server.pfx --password-file password");
         succeeds("xmpp certs server.key server.crt");
         succeeds("xmpp certs server.pfx server.pfx");
-        node.files().store("server.key", PemText.write(Authority.ec("secp256r1").getPrivate()));
+        node.files().store("server.key", PemText.write(TestCa.ec("secp256r1").getPrivate()));
         byte[] other = node.files().read("server.key");
         succeeds("pki unlock server.pfx --password-file password");
         assertArrayEquals(other, node.files().read("server.key.1"), "another key of that name is kept");
     }
 
     private Issued live(String name, String host) throws Exception {
-        Issued issued = root.issue(new Wish("CN=" + host, host));
+        Issued issued = root.issue(new CertificateSpec("CN=" + host, host));
         write(name + "/privkey.pem", issued.keyPem());
         write(name + "/fullchain.pem", PemText.write(issued.holder()));
         return issued;
@@ -416,7 +419,7 @@ final class CertificateFilesTest {
         }
 
         @Override
-        public String place(String name) {
+        public String localPath(String name) {
             return folder.resolve(hidden).resolve(name).toString();
         }
 

@@ -22,66 +22,66 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.cluster.api.Role;
-import org.trestle.node.console.Done;
-import org.trestle.node.console.Recorded;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.Invocation;
-import org.trestle.node.web.Door;
 import org.trestle.node.web.JsonTree;
+import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.api.Desk;
-import org.trestle.node.web.login.TestPeople;
+import org.trestle.node.web.api.WebCommandExecutor;
+import org.trestle.node.web.login.TestAdminAccounts;
 
 /** Tests commands over HTTP against an in-process node. */
 @Timeout(120)
 final class CommandRouteTest {
-    private final Desk desk = new Desk(1);
+    private final WebCommandExecutor executor = new WebCommandExecutor(1);
     private final CountDownLatch slow = new CountDownLatch(1);
     private final CountDownLatch begun = new CountDownLatch(1);
     private FakeNode node;
-    private TestPeople people;
-    private Door door;
+    private TestAdminAccounts people;
+    private TestHttpServer server;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
         node = new FakeNode(data);
-        people = new TestPeople();
-        List<Verb<?>> verbs = new ArrayList<>(node.commands().verbs());
-        verbs.add(Verb.change("slow", "", "waits for the test", request -> {
+        people = new TestAdminAccounts();
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(node.commands().commands());
+        verbs.add(ConsoleCommand.change("slow", "", "waits for the test", request -> {
             begun.countDown();
             try {
                 slow.await();
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
             }
-            return Done.of("at last");
+            return Confirmation.of("at last");
         }));
-        door = new Door(new CommandRoute(verbs, people.administrators, desk));
+        server = new TestHttpServer(new CommandRoute(verbs, people.administrators, executor));
         post("xmpp/domain", "{\"domain-name\":\"example.com\"}");
     }
 
     @AfterEach
     void close() {
         slow.countDown();
-        door.close();
-        desk.close();
+        server.close();
+        executor.close();
         people.close();
     }
 
     private HttpResponse<String> get(String command) throws Exception {
-        return door.get("/api/v2/" + command, TestPeople.ADMIN);
+        return server.get("/api/v2/" + command, TestAdminAccounts.ADMIN);
     }
 
     private HttpResponse<String> post(String command, String json) throws Exception {
-        return door.ask(
+        return server.request(
                 "POST",
                 "/api/v2/" + command,
                 json,
                 "Content-Type",
                 "application/json",
-                TestPeople.ADMIN[0],
-                TestPeople.ADMIN[1]);
+                TestAdminAccounts.ADMIN[0],
+                TestAdminAccounts.ADMIN[1]);
     }
 
     private static void assertRefused(int status, String words, HttpResponse<String> answer) throws Exception {
@@ -91,17 +91,17 @@ final class CommandRouteTest {
     }
 
     @Test
-    void looksAnswerWhatTheConsoleDoes() throws Exception {
+    void readOnlyCommandsMatchTheConsole() throws Exception {
         int asked = 0;
-        for (Verb<?> verb : node.commands().verbs()) {
-            if (verb.right() != Verb.Right.LOOK
+        for (ConsoleCommand<?> verb : node.commands().commands()) {
+            if (verb.permission() != ConsoleCommand.Permission.LOOK
                     || verb.usage().arguments().stream().anyMatch(Usage.Parameter::required)) {
                 continue;
             }
             List<String> words = new ArrayList<>(List.of(verb.words().split(" ")));
             String program = words.remove(0);
             words.add("--json");
-            Recorded console = new Recorded();
+            RecordingTerminal console = new RecordingTerminal();
             node.commands().run(new Invocation(program, words), console);
             String shown = console.shown().substring(console.shown().indexOf('{'));
             assertEquals(shown, get(verb.words().replace(' ', '/')).body(), verb.words());
@@ -112,11 +112,11 @@ final class CommandRouteTest {
 
     @Test
     void onlyAdministratorsRunThem() throws Exception {
-        assertEquals(401, door.get("/api/v2/xmpp/status").statusCode());
-        assertEquals(401, door.post("/api/v2/xmpp/disable", "").statusCode());
+        assertEquals(401, server.get("/api/v2/xmpp/status").statusCode());
+        assertEquals(401, server.post("/api/v2/xmpp/disable", "").statusCode());
         assertEquals(
                 403,
-                door.get("/api/v2/xmpp/status", "Authorization", TestPeople.basic("alice:secret"))
+                server.get("/api/v2/xmpp/status", "Authorization", TestAdminAccounts.basic("alice:secret"))
                         .statusCode());
         assertTrue(node.state().enabled());
     }
@@ -124,19 +124,19 @@ final class CommandRouteTest {
     @Test
     void anAuditorSeesNoSecretsAndChangesNothing() throws Exception {
         people.operator("eyes", Operator.Role.AUDIT);
-        String[] eyes = {"Authorization", TestPeople.basic("eyes:secret")};
-        assertEquals(200, door.get("/api/v2/xmpp/callbridge/list", eyes).statusCode());
-        assertRefused(403, "secrets", door.get("/api/v2/xmpp/callbridge/list?show-secrets", eyes));
+        String[] eyes = {"Authorization", TestAdminAccounts.basic("eyes:secret")};
+        assertEquals(200, server.get("/api/v2/xmpp/callbridge/list", eyes).statusCode());
+        assertRefused(403, "secrets", server.get("/api/v2/xmpp/callbridge/list?show-secrets", eyes));
         assertEquals(
                 200,
-                door.get("/api/v2/xmpp/callbridge/list?show-secrets=false", eyes)
+                server.get("/api/v2/xmpp/callbridge/list?show-secrets=false", eyes)
                         .statusCode());
-        assertRefused(403, "its role is audit", door.post("/api/v2/xmpp/disable", "", eyes));
+        assertRefused(403, "its role is audit", server.post("/api/v2/xmpp/disable", "", eyes));
         assertTrue(node.state().enabled());
     }
 
     @Test
-    void theStatusFitsTheSentence() throws Exception {
+    void httpStatusMatchesTheError() throws Exception {
         assertEquals(
                 200,
                 post("xmpp/user/add", "{\"jid\":\"bob@example.com\",\"password\":\" p w \"}")
@@ -153,18 +153,18 @@ final class CommandRouteTest {
         assertRefused(405, "use GET", post("xmpp/status", "{}"));
         assertRefused(400, "true or false", post("xmpp/reset", "{\"force\":\"maybe\"}"));
         assertRefused(400, "not valid JSON", post("xmpp/reset", "{\"force\":"));
-        node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
         assertEquals(200, get("xmpp/cluster/status").statusCode());
         assertEquals(503, get("xmpp/cluster/status?check").statusCode());
     }
 
     @Test
-    void textOfUsersStaysText() throws Exception {
+    void escapesUserInput() throws Exception {
         String name = "<script>alert(1)</script>\r\nSet-Cookie: a=b\u202e";
-        HttpResponse<String> answer = door.post(
+        HttpResponse<String> answer = server.post(
                 "/api/v2/turn/credentials/del",
                 "username=" + URLEncoder.encode(name, StandardCharsets.UTF_8),
-                TestPeople.ADMIN);
+                TestAdminAccounts.ADMIN);
         assertEquals(
                 "application/json", answer.headers().firstValue("content-type").orElse(""));
         assertEquals(
@@ -181,16 +181,19 @@ final class CommandRouteTest {
             pem = new String(key.readAllBytes(), StandardCharsets.US_ASCII);
         }
         String unnamed = "key-file=" + URLEncoder.encode(pem, StandardCharsets.UTF_8);
-        assertRefused(400, "\"password\" is missing", door.post("/api/v2/pki/unlock", unnamed, TestPeople.ADMIN));
+        assertRefused(
+                400, "\"password\" is missing", server.post("/api/v2/pki/unlock", unnamed, TestAdminAccounts.ADMIN));
         String url = "data:application/pkcs8;name=my.key;base64,"
                 + Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.US_ASCII));
         HttpResponse<String> inspected = post("pki/inspect", "{\"file\":\"" + url + "\"}");
         assertEquals(200, inspected.statusCode(), inspected.body());
         HttpResponse<String> made = post("pki/selfsigned", "{\"basename\":\"own\",\"attribute\":[\"CN:example.com\"]}");
         assertEquals(200, made.statusCode(), made.body());
-        String files = "key-file=" + kept("own.key") + "&crt-file=" + kept("own.crt");
+        String files = "key-file=" + encodedFile("own.key") + "&crt-file=" + encodedFile("own.crt");
         assertEquals(
-                200, door.post("/api/v2/xmpp/certs", files, TestPeople.ADMIN).statusCode());
+                200,
+                server.post("/api/v2/xmpp/certs", files, TestAdminAccounts.ADMIN)
+                        .statusCode());
         assertEquals("key.pem", JsonTree.of(get("xmpp").body()).at("keyFile").text());
         assertEquals(
                 200,
@@ -198,21 +201,21 @@ final class CommandRouteTest {
                         .statusCode());
         assertEquals("own.key", JsonTree.of(get("xmpp").body()).at("keyFile").text());
         assertRefused(404, "nor is it on the node", get("pki/inspect?file=nothing.pem"));
-        HttpResponse<String> imported =
-                door.post("/api/v2/xmpp/user/import", "csv-file=dora%40example.com,secret%0A", TestPeople.ADMIN);
+        HttpResponse<String> imported = server.post(
+                "/api/v2/xmpp/user/import", "csv-file=dora%40example.com,secret%0A", TestAdminAccounts.ADMIN);
         assertEquals(200, imported.statusCode(), imported.body());
         assertTrue(node.accounts().exists("dora@example.com"));
     }
 
     /** Returns one of the node's files, encoded as a form field. */
-    private String kept(String name) throws Exception {
+    private String encodedFile(String name) throws Exception {
         return URLEncoder.encode(
                 new String(node.files().read(name), StandardCharsets.US_ASCII), StandardCharsets.UTF_8);
     }
 
     /** Errors have the same format regardless of which layer detects them. */
     @Test
-    void whatDoesNotGetHereIsRefusedInTheSameForm() throws Exception {
+    void httpLayerErrorsHaveTheSameFormat() throws Exception {
         String much = "POST /api/v2/xmpp/user/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
         assertEquals("413 the request body exceeds the limit of 4194304 bytes", refusal(much));
         assertEquals(
@@ -227,14 +230,14 @@ final class CommandRouteTest {
 
     /** Sends a raw request, and returns the status code and error message of the response. */
     private String refusal(String request) throws Exception {
-        String[] answer = door.say(request).split("\r\n\r\n", 2);
+        String[] answer = server.sendRaw(request).split("\r\n\r\n", 2);
         assertTrue(answer[0].toLowerCase(Locale.ROOT).contains("content-type: application/json"), answer[0]);
         return answer[0].split(" ")[1] + " "
                 + JsonTree.of(answer[1]).at("error").text();
     }
 
     @Test
-    void whatIsSaidBesideAnAnswerIsInItsHead() throws Exception {
+    void progressMessagesAreInAHeader() throws Exception {
         HttpResponse<String> answer = post("xmpp/cluster/initialize", "");
         assertEquals(
                 "making the cluster's certificate authority",
@@ -242,7 +245,7 @@ final class CommandRouteTest {
     }
 
     @Test
-    void whoeverLooksDoesNotWaitForAChange() throws Exception {
+    void readsDoNotWaitForAChange() throws Exception {
         Thread changing = new Thread(() -> {
             try {
                 post("slow", "");

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.NewFile;
@@ -57,27 +57,28 @@ final class DialoguesTest {
     /** Every command must appear in a dialogue, so that no change of its output goes unnoticed. */
     @Test
     void everyCommandAnswersInTextAndInJson() throws IOException {
-        Commands commands = new FakeNode(data).commands();
+        CommandDispatcher commands = new FakeNode(data).commands();
         Set<String> answered = new HashSet<>();
         try (Stream<Path> files = Files.list(DIALOGUES)) {
             for (Path file : files.toList()) {
                 for (String line : Files.readAllLines(file)) {
-                    Verb<?> verb = line.startsWith("$ ") || line.startsWith("= 2 ") ? verb(commands, line) : null;
-                    if (verb != null) {
-                        answered.add(verb.words() + (line.endsWith(" --json") ? " --json" : ""));
+                    ConsoleCommand<?> command =
+                            line.startsWith("$ ") || line.startsWith("= 2 ") ? command(commands, line) : null;
+                    if (command != null) {
+                        answered.add(command.words() + (line.endsWith(" --json") ? " --json" : ""));
                     }
                 }
             }
         }
-        List<String> missing = commands.verbs().stream()
-                .map(Verb::words)
+        List<String> missing = commands.commands().stream()
+                .map(ConsoleCommand::words)
                 .flatMap(words -> Stream.of(words, words + " --json"))
                 .filter(words -> !answered.contains(words))
                 .toList();
         assertEquals(List.of(), missing);
     }
 
-    private static @Nullable Verb<?> verb(Commands commands, String line) {
+    private static @Nullable ConsoleCommand<?> command(CommandDispatcher commands, String line) {
         Invocation typed = invocation(line);
         List<String> words = new ArrayList<>(typed.arguments());
         words.add(0, typed.program());
@@ -88,14 +89,14 @@ final class DialoguesTest {
         String expected = Files.readString(file);
         Path own = Files.createDirectory(data.resolve(file.getFileName()));
         FakeNode node = new FakeNode(own);
-        Commands commands = node.commands();
+        CommandDispatcher commands = node.commands();
         StringBuilder actual = new StringBuilder();
         List<String> lines = expected.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
             if (line.startsWith("# ")) {
                 separate(actual).append(line).append('\n');
-                tell(node, own, line.substring(2));
+                applyDirective(node, own, line.substring(2));
             } else if (line.startsWith("$ ") || line.startsWith("! ") || line.startsWith("= 2 ")) {
                 Deque<String> answers = new ArrayDeque<>();
                 separate(actual).append(line).append('\n');
@@ -120,16 +121,17 @@ final class DialoguesTest {
         return actual.length() == 0 ? actual : actual.append('\n');
     }
 
-    private static void tell(FakeNode node, Path data, String what) throws IOException {
+    private static void applyDirective(FakeNode node, Path data, String what) throws IOException {
         switch (what) {
-            case "leader" -> node.status = Statuses.three(org.trestle.cluster.api.Role.LEADER, FakeNode.SELF, true);
-            case "three nodes up" -> node.status = Statuses.whole(FakeNode.SELF);
+            case "leader" ->
+                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.LEADER, FakeNode.SELF, true);
+            case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);
             case "follower" ->
-                node.status = Statuses.three(org.trestle.cluster.api.Role.FOLLOWER, FakeNode.SECOND, true);
+                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.FOLLOWER, FakeNode.SECOND, true);
             case "no quorum" ->
-                node.status = Statuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, false);
+                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, false);
             case "no leader" ->
-                node.status = Statuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, true);
+                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, true);
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
             case "focus and a bridge" -> node.conference("meet.example.com");
             case "a public key in token.pem, its private one in token.key" -> {
@@ -139,18 +141,18 @@ final class DialoguesTest {
             }
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
-            case "nearly full" -> node.status = Statuses.full();
-            case "removed" -> node.status = Statuses.removed();
+            case "nearly full" -> node.status = TestClusterStatuses.full();
+            case "removed" -> node.status = TestClusterStatuses.removed();
             case "calls and refusals" -> node.turn.inUse();
             case "bob disabled, carol a guest" -> {
                 node.accounts().enable("bob@example.com", false);
-                node.accounts().endAt("carol@example.com", Instant.parse("2126-11-21T15:30:00Z"));
+                node.accounts().expireAt("carol@example.com", Instant.parse("2126-11-21T15:30:00Z"));
             }
-            case "locked keys in the file area" -> keep(data, "pkcs8.key", "traditional.key");
-            case "a certificate and locked keys in the file area" -> keep(data, "inspected.crt", "pkcs8.key");
+            case "locked keys in the file area" -> copyKeys(data, "pkcs8.key", "traditional.key");
+            case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
             case "a file users.csv" ->
                 Files.writeString(data.resolve("users.csv"), "bob@example.com,secret\ncarol@example.com,secret\n");
-            case "alone" -> node.status = Statuses.alone();
+            case "alone" -> node.status = TestClusterStatuses.alone();
             case "a passphrase in a file" -> Files.writeString(data.resolve("passphrase"), "correct horse\n");
             case "a file contacts.csv" ->
                 Files.writeString(data.resolve("contacts.csv"), "bob@example.com,carol@example.com\n");
@@ -178,7 +180,7 @@ final class DialoguesTest {
                 + "\n-----END " + kind + "-----\n";
     }
 
-    private static void keep(Path data, String... names) throws IOException {
+    private static void copyKeys(Path data, String... names) throws IOException {
         for (String name : names) {
             try (InputStream key = Objects.requireNonNull(DialoguesTest.class.getResourceAsStream("/keys/" + name))) {
                 Files.write(data.resolve("pki").resolve(name), key.readAllBytes());

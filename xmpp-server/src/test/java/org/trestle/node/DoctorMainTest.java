@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.PemText;
-import org.trestle.node.pki.Subject;
 
 /** When no node is running, the doctor's first line gives the cause, and nothing is modified. */
 final class DoctorMainTest {
@@ -39,7 +39,7 @@ final class DoctorMainTest {
         data = Files.createDirectory(directory.resolve("data"));
     }
 
-    private String ask(String options, String... more) throws IOException {
+    private String runDoctor(String options, String... more) throws IOException {
         Path config = Files.writeString(
                 directory.resolve("trestle.conf"), """
                 trestle {
@@ -62,15 +62,15 @@ final class DoctorMainTest {
         }
     }
 
-    private static void first(String cause, String told) {
-        assertTrue(told.lines().findFirst().orElse("").contains(cause), told);
+    private static void assertFirstLine(String cause, String output) {
+        assertTrue(output.lines().findFirst().orElse("").contains(cause), output);
     }
 
     @Test
-    void aNodeThatJustDoesNotRun() throws IOException {
-        String told = ask("");
-        first("FAILURE: no node is running in " + data, told);
-        assertTrue(told.contains("start it: \"trestle run --config "), told);
+    void stoppedNode() throws IOException {
+        String output = runDoctor("");
+        assertFirstLine("FAILURE: no node is running in " + data, output);
+        assertTrue(output.contains("start it: \"trestle run --config "), output);
         try (Stream<Path> files = Files.list(data)) {
             assertEquals(0, files.count(), "nothing was made");
         }
@@ -80,38 +80,39 @@ final class DoctorMainTest {
     void aNodeThatRunsButDoesNotAnswer() throws IOException {
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(data.resolve("admin.sock")));
-            first("FAILURE: the node in " + data + " is running but does not respond", ask(""));
+            assertFirstLine("FAILURE: the node in " + data + " is running but does not respond", runDoctor(""));
         }
     }
 
     @Test
-    void whoTypesAnOptionThatIsNotThereIsToldSoAndNothingElse() throws IOException {
-        String told = ask("", "--confg=other.conf");
+    void unknownOptionPrintsOnlyTheError() throws IOException {
+        String output = runDoctor("", "--confg=other.conf");
         assertTrue(
-                told.startsWith("FAILURE: unknown option --confg=other.conf; usage: trestle doctor [--config FILE]"),
-                told);
-        assertTrue(!told.contains("users can log in\n"), told);
-        assertTrue(ask("", "--confg", "--json").startsWith("{\"success\":false,\"error\":\"unknown option --confg"));
+                output.startsWith("FAILURE: unknown option --confg=other.conf; usage: trestle doctor [--config FILE]"),
+                output);
+        assertTrue(!output.contains("users can log in\n"), output);
+        assertTrue(
+                runDoctor("", "--confg", "--json").startsWith("{\"success\":false,\"error\":\"unknown option --confg"));
     }
 
     @Test
-    void programsReadTheSame() throws IOException {
-        String told = ask("", "--json");
-        assertTrue(told.startsWith("{\"success\":false,\"cause\":\"no node is running in "), told);
+    void jsonHasTheSameCause() throws IOException {
+        String output = runDoctor("", "--json");
+        assertTrue(output.startsWith("{\"success\":false,\"cause\":\"no node is running in "), output);
     }
 
     @Test
-    void aPortIsTaken() throws IOException {
+    void portInUse() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            first(
+            assertFirstLine(
                     "port " + other.getLocalPort() + " (clients) on 127.0.0.1 is in use",
-                    ask("listen.client = " + other.getLocalPort()));
+                    runDoctor("listen.client = " + other.getLocalPort()));
         }
     }
 
     @Test
     void anOptionIsWrong() throws IOException {
-        first("trestle.conf, line 5: there is no option trestle.lsten", ask("lsten.client = 1"));
+        assertFirstLine("trestle.conf, line 5: there is no option trestle.lsten", runDoctor("lsten.client = 1"));
     }
 
     @Test
@@ -123,22 +124,22 @@ final class DoctorMainTest {
             Files.setOwner(data, nobody);
             Files.setOwner(closed, nobody);
         }
-        first("cannot read and write " + closed, ask(""));
+        assertFirstLine("cannot read and write " + closed, runDoctor(""));
     }
 
     @Test
-    void theFileOfTheKeyIsNotThere() throws IOException {
-        first("missing.key", ask("tls { key = missing.key, certificate = missing.crt }"));
+    void missingKeyFile() throws IOException {
+        assertFirstLine("missing.key", runDoctor("tls { key = missing.key, certificate = missing.crt }"));
     }
 
     @Test
     void theCertificateIsForAnotherName() throws Exception {
-        Certificates.KeyAndCertificate made =
-                Certificates.selfSigned(Subject.of(List.of("a.example.net")), Instant.now(), new SecureRandom());
+        Certificates.KeyAndCertificate made = Certificates.selfSigned(
+                CertificateSubject.of(List.of("a.example.net")), Instant.now(), new SecureRandom());
         Files.write(directory.resolve("a.key"), PemText.write(made.key()));
         Files.write(directory.resolve("a.crt"), PemText.write(made.certificate()));
-        String told = ask("tls { key = a.key, certificate = a.crt }");
-        first("no node is running in", told);
-        assertTrue(told.contains("it is for a.example.net, not for example.com"), told);
+        String output = runDoctor("tls { key = a.key, certificate = a.crt }");
+        assertFirstLine("no node is running in", output);
+        assertTrue(output.contains("it is for a.example.net, not for example.com"), output);
     }
 }

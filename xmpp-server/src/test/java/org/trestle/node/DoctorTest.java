@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.callbridge.HandshakeResult;
 import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.callbridge.TableCallBridges;
-import org.trestle.auth.callbridge.Verdict;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.Role;
@@ -27,20 +27,20 @@ import org.trestle.node.alarms.BridgeAlarms;
 import org.trestle.node.alarms.RelayAlarms;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.Purpose;
-import org.trestle.node.console.Recorded;
+import org.trestle.node.console.RecordingTerminal;
+import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.FakeZones;
-import org.trestle.node.doctor.Machine;
-import org.trestle.node.people.LoginJournal;
-import org.trestle.node.people.Settled;
+import org.trestle.node.doctor.HostResources;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.shell.Invocation;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeTarget.Way;
-import org.trestle.turn.probe.ProbeVerdict;
-import org.trestle.turn.probe.ProbeVerdict.Outcome;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.probe.RelayProbeResult;
+import org.trestle.turn.probe.RelayProbeResult.Outcome;
 import org.trestle.turn.relay.FiveTuple;
-import org.trestle.turn.relay.Refusal;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
@@ -60,8 +60,8 @@ final class DoctorTest {
     void healthy() throws Exception {
         node = new FakeNode(data);
         node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        node.status = up(Statuses.three(Role.FOLLOWER, FakeNode.SECOND, true));
-        node.zones.server("10.61.7.53", FakeZones.right());
+        node.status = up(TestClusterStatuses.three(Role.FOLLOWER, FakeNode.SECOND, true));
+        node.zones.server("10.61.7.53", FakeZones.correctZone());
     }
 
     /** Returns the status with all nodes up. */
@@ -87,24 +87,24 @@ final class DoctorTest {
                 peers);
     }
 
-    private String ask(int exit) throws Exception {
-        Recorded terminal = new Recorded();
+    private String runDoctor(int exit) throws Exception {
+        RecordingTerminal terminal = new RecordingTerminal();
         assertEquals(exit, node.commands().run(new Invocation("xmpp", List.of("doctor")), terminal), terminal::shown);
         return terminal.shown();
     }
 
     /** Asserts the cause in the first line, and which of the three server functions are reported as failing. */
-    private void names(String cause, String... stopped) throws Exception {
-        String told = ask(stopped.length == 0 ? 0 : 1);
-        String first = told.lines().findFirst().orElse("");
-        assertTrue(first.contains(cause), told);
+    private void assertCause(String cause, String... stopped) throws Exception {
+        String output = runDoctor(stopped.length == 0 ? 0 : 1);
+        String first = output.lines().findFirst().orElse("");
+        assertTrue(first.contains(cause), output);
         assertEquals(
                 List.of(stopped),
-                told.lines()
+                output.lines()
                         .filter(line -> line.startsWith("no   "))
                         .map(line -> line.substring(5).split(":")[0])
                         .toList(),
-                told);
+                output);
     }
 
     private static final String LOGINS = "users can log in";
@@ -118,60 +118,61 @@ final class DoctorTest {
                 yes  users can log in
                 yes  call bridges can connect
                 yes  media from outside is relayed
-                """, ask(0));
+                """, runDoctor(0));
     }
 
     @Test
     void aRecordIsMissing() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right("_xmpp-component.*", ""));
-        names("_xmpp-component._tcp.example.com has no SRV record", BRIDGES);
-        assertTrue(ask(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "what to publish");
+        node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp-component.*", ""));
+        assertCause("_xmpp-component._tcp.example.com has no SRV record", BRIDGES);
+        assertTrue(runDoctor(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "what to publish");
     }
 
     @Test
     void theRecordForClientsIsMissing() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right("_xmpps?-client.*", ""));
-        names("_xmpp-client._tcp.example.com has no SRV record", LOGINS);
+        node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpps?-client.*", ""));
+        assertCause("_xmpp-client._tcp.example.com has no SRV record", LOGINS);
     }
 
     @Test
-    void aResolverFailsNowAndThen() throws Exception {
-        node.zones.server("10.61.7.54", FakeZones.right()).failing("10.61.7.54", 2);
-        names("the resolver 10.61.7.54 fails intermittently");
+    void resolverFailsIntermittently() throws Exception {
+        node.zones.server("10.61.7.54", FakeZones.correctZone()).failing("10.61.7.54", 2);
+        assertCause("the resolver 10.61.7.54 fails intermittently");
     }
 
     @Test
     void aRecordHasTheWrongPort() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right(" 5223 ", " 5222 "));
-        names("names port 5222, which should be 5223", BRIDGES);
+        node.zones.server("10.61.7.53", FakeZones.correctZone(" 5223 ", " 5222 "));
+        assertCause("names port 5222, which should be 5223", BRIDGES);
     }
 
     @Test
-    void aWrongPortIsWorseThanALongMemory() throws Exception {
+    void wrongPortOutranksLongTtl() throws Exception {
         node.zones.server(
-                "10.61.7.53", FakeZones.right(" 300 ", " 86400 ", "(_xmpp-component.*) 5223 (xmpp1.*)", "$1 5222 $2"));
-        names("names port 5222, which should be 5223");
-        assertTrue(ask(0).contains("(TTL 86400)"), ask(0));
+                "10.61.7.53",
+                FakeZones.correctZone(" 300 ", " 86400 ", "(_xmpp-component.*) 5223 (xmpp1.*)", "$1 5222 $2"));
+        assertCause("names port 5222, which should be 5223");
+        assertTrue(runDoctor(0).contains("(TTL 86400)"), runDoctor(0));
     }
 
     @Test
     void aTargetHasNoAddress() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right("^xmpp\\d.*", ""));
-        names("names a host that has no address: xmpp1.example.com", LOGINS, BRIDGES);
+        node.zones.server("10.61.7.53", FakeZones.correctZone("^xmpp\\d.*", ""));
+        assertCause("names a host that has no address: xmpp1.example.com", LOGINS, BRIDGES);
     }
 
     @Test
     void aResolverHasAnOldAnswer() throws Exception {
         node.zones.server(
                 "10.61.8.53",
-                FakeZones.right("_xmpp-client.*xmpp3.*", "", "_xmpp-client(.*) 300 ", "_xmpp-client$1 3000 "));
-        names("resolvers disagree about _xmpp-client._tcp.example.com");
+                FakeZones.correctZone("_xmpp-client.*xmpp3.*", "", "_xmpp-client(.*) 300 ", "_xmpp-client$1 3000 "));
+        assertCause("resolvers disagree about _xmpp-client._tcp.example.com");
     }
 
     @Test
     void thePublicNameLeadsElsewhere() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right("A 10.61.7.\\d", "A 203.0.113.9"));
-        names("leads to 203.0.113.9, which is not a known address of any node of this cluster");
+        node.zones.server("10.61.7.53", FakeZones.correctZone("A 10.61.7.\\d", "A 203.0.113.9"));
+        assertCause("leads to 203.0.113.9, which is not a known address of any node of this cluster");
     }
 
     @Test
@@ -183,39 +184,43 @@ final class DoctorTest {
                 .get(10, TimeUnit.SECONDS)
                 .secret();
         LoginJournal journal = new LoginJournal(Runnable::run, NOW::toEpochMilli);
-        Verdict verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
+        HandshakeResult verdict = bridges.check("cb1", "id", sha1("id" + others.reveal()));
         journal.ofComponents()
-                .refused(new InetSocketAddress("10.61.7.20", 4000), "cb1.example.com", verdict.word(), verdict.words());
+                .refused(
+                        new InetSocketAddress("10.61.7.20", 4000),
+                        "cb1.example.com",
+                        verdict.label(),
+                        verdict.description());
         LocalDirectory directory = new LocalDirectory();
-        Settled settled = new Settled(bridges, directory, () -> NOW);
-        node.trouble.addAll(new BridgeAlarms(
+        ResolvedRefusalTracker settled = new ResolvedRefusalTracker(bridges, directory, () -> NOW);
+        node.localAlarms.addAll(new BridgeAlarms(
                         bridges, () -> List.of("example.com"), directory, journal::refusals, settled, () -> NOW)
                 .now());
-        names("cb3", BRIDGES);
-        assertTrue(ask(1).startsWith("FAILURE: the call bridge cb1.example.com at 10.61.7.20 cannot connect"));
-        assertTrue(!ask(1).contains(others.reveal()));
+        assertCause("cb3", BRIDGES);
+        assertTrue(runDoctor(1).startsWith("FAILURE: the call bridge cb1.example.com at 10.61.7.20 cannot connect"));
+        assertTrue(!runDoctor(1).contains(others.reveal()));
     }
 
     @Test
-    void whatOnlyAnotherNodeKnows() throws Exception {
-        node.elsewhere.add(new Alarm(
+    void reportsAlarmsOfOtherNodes() throws Exception {
+        node.remoteAlarms.add(new Alarm(
                 Alarm.DISK_FULL,
                 "xmpp2",
                 "error",
                 "the disk of /data is full: 12 MiB are free",
                 "free some space on it"));
-        names("xmpp2: the disk of /data is full");
-        node.elsewhere.set(
+        assertCause("xmpp2: the disk of /data is full");
+        node.remoteAlarms.set(
                 0, new Alarm(Alarm.XMPP_DISABLED, "xmpp2", "error", "XMPP is switched off on xmpp2", "type"));
-        assertTrue(ask(0).startsWith("WARNING: XMPP is switched off on xmpp2 "), "it is named once");
-        node.elsewhere.clear();
+        assertTrue(runDoctor(0).startsWith("WARNING: XMPP is switched off on xmpp2 "), "it is named once");
+        node.remoteAlarms.clear();
         Alarm refused = new Alarm(
                 Alarm.BRIDGE_REFUSED, "cb1", "error", "the call bridge cb1 cannot connect", "give it the secret");
-        node.elsewhere.add(refused);
-        names("xmpp2: the call bridge cb1 cannot connect", BRIDGES);
-        node.trouble.add(refused);
-        assertTrue(ask(1).startsWith("FAILURE: the call bridge cb1 cannot connect"), ask(1));
-        assertTrue(!ask(1).contains("xmpp2"), "the same trouble is told once");
+        node.remoteAlarms.add(refused);
+        assertCause("xmpp2: the call bridge cb1 cannot connect", BRIDGES);
+        node.localAlarms.add(refused);
+        assertTrue(runDoctor(1).startsWith("FAILURE: the call bridge cb1 cannot connect"), runDoctor(1));
+        assertTrue(!runDoctor(1).contains("xmpp2"), "the same trouble is told once");
     }
 
     private static String sha1(String text) throws Exception {
@@ -226,20 +231,20 @@ final class DoctorTest {
 
     @Test
     void aNodeIsLost() throws Exception {
-        node.status = Statuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
-        names("the node xmpp3 (10.61.7.3:5290) is unreachable");
+        node.status = TestClusterStatuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
+        assertCause("the node xmpp3 (10.61.7.3:5290) is unreachable");
     }
 
     @Test
     void twoNodesAreWorseThanOne() throws Exception {
         node.status = with(node.status, node.status.peers().subList(0, 2));
-        node.zones.server("10.61.7.53", FakeZones.right(".*xmpp3.*", ""));
-        names("this cluster has two voting nodes: losing either one stops both");
-        assertTrue(ask(0).contains("xmpp cluster invite"), "what to type");
+        node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp3.*", ""));
+        assertCause("this cluster has two voting nodes: losing either one stops both");
+        assertTrue(runDoctor(0).contains("xmpp cluster invite"), "what to type");
     }
 
     @Test
-    void aNodeIsThereTwice() throws Exception {
+    void duplicateMember() throws Exception {
         ClusterStatus three = node.status;
         NodeAddress place = three.peers().get(1).cluster();
         ClusterStatus.Peer ghost = new ClusterStatus.Peer(
@@ -248,120 +253,120 @@ final class DoctorTest {
                 three,
                 java.util.stream.Stream.concat(three.peers().stream(), java.util.stream.Stream.of(ghost))
                         .toList());
-        names("10.61.7.2:5290 is a member twice");
+        assertCause("10.61.7.2:5290 is a member twice");
     }
 
     @Test
     void theMajorityIsLost() throws Exception {
-        node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
-        names("has no quorum and refuses connections: 1 of 3 nodes are up", LOGINS, BRIDGES);
+        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        assertCause("has no quorum and refuses connections: 1 of 3 nodes are up", LOGINS, BRIDGES);
     }
 
     @Test
     void aRelayRefusesCredentials() throws Exception {
-        RelayJournal journal = new RelayJournal(NOW::toEpochMilli);
+        RelayEventLogger journal = new RelayEventLogger(NOW::toEpochMilli);
         TransportAddress client = TransportAddress.of(new InetSocketAddress("192.0.2.7", 4000));
-        journal.refused(new FiveTuple(client, client, Transport.UDP), "bridge", Refusal.WRONG_PASSWORD, "");
-        node.trouble.addAll(new RelayAlarms(journal, () -> NOW).now());
-        names("the relay of this node has refused the user \"bridge\" at 192.0.2.7: wrong password");
+        journal.refused(new FiveTuple(client, client, Transport.UDP), "bridge", RelayRefusal.WRONG_PASSWORD, "");
+        node.localAlarms.addAll(new RelayAlarms(journal, () -> NOW).now());
+        assertCause("the relay of this node has refused the user \"bridge\" at 192.0.2.7: wrong password");
     }
 
     @Test
     void credentialsHaveExpired() throws Exception {
-        RelayJournal journal = new RelayJournal(NOW::toEpochMilli);
+        RelayEventLogger journal = new RelayEventLogger(NOW::toEpochMilli);
         TransportAddress client = TransportAddress.of(new InetSocketAddress("192.0.2.7", 4000));
-        journal.refused(new FiveTuple(client, client, Transport.UDP), "bridge", Refusal.EXPIRED, "");
-        node.trouble.addAll(new RelayAlarms(journal, () -> NOW).now());
-        names("the relay of this node has refused the user \"bridge\" at 192.0.2.7: the credential has expired");
+        journal.refused(new FiveTuple(client, client, Transport.UDP), "bridge", RelayRefusal.EXPIRED, "");
+        node.localAlarms.addAll(new RelayAlarms(journal, () -> NOW).now());
+        assertCause("the relay of this node has refused the user \"bridge\" at 192.0.2.7: the credential has expired");
     }
 
     @Test
     void relayedPortsAreBlockedOnTheWayInOrOut() throws Exception {
         node.turn.verdict =
-                new ProbeVerdict(Outcome.NOTHING_ARRIVED, "nothing arrived: does a firewall drop UDP?", -1, 0);
-        names("nothing arrived", MEDIA);
-        assertTrue(ask(1).contains("24000-29999"), "which ports to open");
-        node.turn.verdict = new ProbeVerdict(Outcome.REPLY_LOST, "reply lost: is its public address wrong?", -1, 0);
-        names("reply lost", MEDIA);
+                new RelayProbeResult(Outcome.NOTHING_ARRIVED, "nothing arrived: does a firewall drop UDP?", -1, 0);
+        assertCause("nothing arrived", MEDIA);
+        assertTrue(runDoctor(1).contains("24000-29999"), "which ports to open");
+        node.turn.verdict = new RelayProbeResult(Outcome.REPLY_LOST, "reply lost: is its public address wrong?", -1, 0);
+        assertCause("reply lost", MEDIA);
     }
 
     @Test
     void thePortOfARelayIsBlocked() throws Exception {
-        ProbeTarget relay = new ProbeTarget("xmpp2", new InetSocketAddress("10.61.7.2", 3478), Way.UDP);
+        ProbeTarget relay = new ProbeTarget("xmpp2", new InetSocketAddress("10.61.7.2", 3478), Protocol.UDP);
         node.turn.verdict =
-                new ProbeVerdict(Outcome.NOTHING_ARRIVED, "relay " + relay + " does not answer", -1, 0, relay);
-        names("relay xmpp2 (UDP 10.61.7.2 port 3478) does not answer", MEDIA);
-        assertTrue(ask(1).contains("allow UDP to port 3478 of xmpp2 in the firewall"), ask(1));
+                new RelayProbeResult(Outcome.NOTHING_ARRIVED, "relay " + relay + " does not answer", -1, 0, relay);
+        assertCause("relay xmpp2 (UDP 10.61.7.2 port 3478) does not answer", MEDIA);
+        assertTrue(runDoctor(1).contains("allow UDP to port 3478 of xmpp2 in the firewall"), runDoctor(1));
     }
 
     @Test
-    void aFirewallKeepsPeopleAndCallBridgesOut() throws Exception {
-        node.shut.put(5223, "no answer");
-        names("no other node can reach port 5223 of xmpp1, xmpp2: no answer", BRIDGES);
-        node.shut.put(5222, "Connection refused");
-        names("no other node can reach port 5222 of xmpp1, xmpp2: Connection refused", LOGINS, BRIDGES);
+    void firewallBlocksClientsAndCallBridges() throws Exception {
+        node.blockedPorts.put(5223, "no answer");
+        assertCause("no other node can reach port 5223 of xmpp1, xmpp2: no answer", BRIDGES);
+        node.blockedPorts.put(5222, "Connection refused");
+        assertCause("no other node can reach port 5222 of xmpp1, xmpp2: Connection refused", LOGINS, BRIDGES);
         node.change(node.state().withEnabled(false));
-        names("XMPP is disabled on this node", LOGINS, BRIDGES);
+        assertCause("XMPP is disabled on this node", LOGINS, BRIDGES);
     }
 
     @Test
     void theCertificateIsForAnotherName() throws Exception {
         node.objections =
                 List.of("clients of example.com refuse the certificate a.crt: it is for a.net, not for example.com");
-        names("it is for a.net, not for example.com", LOGINS, BRIDGES);
+        assertCause("it is for a.net, not for example.com", LOGINS, BRIDGES);
     }
 
     @Test
-    void aClockThatIsOffExplainsCredentialsThatAreRefused() throws Exception {
-        node.ground.add(
-                new Finding(Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(Purpose.MEDIA)));
-        names("the clock of xmpp3 is off");
-        node.turn.verdict = new ProbeVerdict(Outcome.REFUSED, "relay xmpp3 answered 401", -1, 401);
-        names("the clock of xmpp3 is off", MEDIA);
+    void clockSkewExplainsRefusedCredentials() throws Exception {
+        node.hostFindings.add(new Finding(
+                Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(ServerFunction.MEDIA)));
+        assertCause("the clock of xmpp3 is off");
+        node.turn.verdict = new RelayProbeResult(Outcome.REFUSED, "relay xmpp3 answered 401", -1, 401);
+        assertCause("the clock of xmpp3 is off", MEDIA);
     }
 
     @Test
-    void theCertificateLacksTheNameThatCallBridgesComeBy() throws Exception {
+    void certificateLacksTheNameThatCallBridgesUse() throws Exception {
         node.certified = host -> !host.startsWith("xmpp2");
         node.callBridges().add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        names("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com", BRIDGES);
+        assertCause("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com", BRIDGES);
         node.connected("cb1.example.com");
-        names("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com");
+        assertCause("the certificate of xmpp2.example.com is for example.com, not for xmpp2.example.com");
     }
 
     @Test
     void theDiskIsFull() throws Exception {
-        node.ground.addAll(new Machine(data, 12 << 20, 100, 1024).findings());
-        names("the disk of " + data + " is full: 12 MiB are free", LOGINS, BRIDGES, MEDIA);
+        node.hostFindings.addAll(new HostResources(data, 12 << 20, 100, 1024).findings());
+        assertCause("the disk of " + data + " is full: 12 MiB are free", LOGINS, BRIDGES, MEDIA);
     }
 
     @Test
     void noFileCanBeOpened() throws Exception {
-        node.ground.addAll(new Machine(data, 1L << 40, 1020, 1024).findings());
-        names("1020 of 1024 file descriptors in use", LOGINS, BRIDGES, MEDIA);
+        node.hostFindings.addAll(new HostResources(data, 1L << 40, 1020, 1024).findings());
+        assertCause("1020 of 1024 file descriptors in use", LOGINS, BRIDGES, MEDIA);
     }
 
     @Test
-    void whatIsBelowExplainsWhatIsAbove() throws Exception {
-        node.zones.server("10.61.7.53", FakeZones.right("_xmpp.*", ""));
-        node.status = Statuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
-        node.ground.addAll(new Machine(data, 12 << 20, 100, 1024).findings());
-        names("is full", LOGINS, BRIDGES, MEDIA);
+    void lowerLayerIsReportedFirst() throws Exception {
+        node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp.*", ""));
+        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.hostFindings.addAll(new HostResources(data, 12 << 20, 100, 1024).findings());
+        assertCause("is full", LOGINS, BRIDGES, MEDIA);
     }
 
     @Test
-    void somethingIsSwitchedOff() throws Exception {
+    void disabledOrRedirectingService() throws Exception {
         node.change(node.state().withEnabled(false));
-        names("XMPP is disabled on this node", LOGINS, BRIDGES);
+        assertCause("XMPP is disabled on this node", LOGINS, BRIDGES);
         node.change(node.state().withEnabled(true));
         node.drain("xmpp9.example.com");
-        names("this node accepts no clients: it redirects them to xmpp9.example.com");
+        assertCause("this node accepts no clients: it redirects them to xmpp9.example.com");
     }
 
     @Test
     void anAddressOfIpv6IsLookedUp() throws Exception {
         node.zones.server("10.61.7.53", "xmpp1.example.com. 300 IN AAAA 2001:db8:1:2:3:4:5:6");
-        Recorded terminal = new Recorded();
+        RecordingTerminal terminal = new RecordingTerminal();
         node.commands().run(new Invocation("dns", List.of("lookup", "aaaa", "xmpp1.example.com")), terminal);
         assertTrue(terminal.shown().contains("2001:db8:1:2:3:4:5:6"), terminal::shown);
     }

@@ -38,7 +38,7 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Questions;
+import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
@@ -47,64 +47,64 @@ import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.ServerTls;
 import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.Alarms;
-import org.trestle.node.alarms.AllAlarms;
+import org.trestle.node.alarms.AlarmCollector;
+import org.trestle.node.alarms.AlarmTracker;
 import org.trestle.node.alarms.ClusterAlarms;
-import org.trestle.node.alarms.out.FakeOut;
+import org.trestle.node.alarms.notify.FakeAlarmNotifier;
 import org.trestle.node.backup.BackupCommands;
+import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.NodeFiles;
-import org.trestle.node.backup.Snapshots;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Commands;
+import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.Finding;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
-import org.trestle.node.doctor.Machine;
+import org.trestle.node.doctor.HostResources;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.journal.FakeJournal;
-import org.trestle.node.people.Entries;
-import org.trestle.node.people.Everyone;
-import org.trestle.node.people.FakeQuestions;
-import org.trestle.node.people.LoginJournal;
-import org.trestle.node.people.People;
-import org.trestle.node.people.Settled;
-import org.trestle.node.pki.FileArea;
-import org.trestle.node.pki.NamedFiles;
-import org.trestle.node.pki.Preflight;
+import org.trestle.node.monitoring.ActivityMonitor;
+import org.trestle.node.monitoring.BridgeLocations;
+import org.trestle.node.monitoring.FakeWatch;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.probe.BridgeProbe;
-import org.trestle.node.probe.Doors;
 import org.trestle.node.probe.FakeProbe;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.probe.PortProbe;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.DirectorySessionLister;
+import org.trestle.node.sessions.FakeNodeRpc;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshConfig;
-import org.trestle.node.ssh.SshPlace;
-import org.trestle.node.support.Facts;
+import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.support.KnownSecrets;
+import org.trestle.node.support.NodeInfoCollector;
 import org.trestle.node.support.SupportCommands;
 import org.trestle.node.syslog.FakeLog;
 import org.trestle.node.syslog.SyslogCommands;
-import org.trestle.node.turn.RelayRefusals;
+import org.trestle.node.turn.ClusterRefusalQuery;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.turn.TurnTables;
-import org.trestle.node.turn.other.OtherRelays;
-import org.trestle.node.watch.Bridges;
-import org.trestle.node.watch.FakeWatch;
-import org.trestle.node.watch.Watch;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.xmpp.XmppControl;
-import org.trestle.turn.journal.RelayJournal;
-import org.trestle.xmpp.feature.jitsi.Setup;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.store.Seats;
+import org.trestle.xmpp.feature.muc.store.RoomRows;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.server.Elsewhere;
-import org.trestle.xmpp.server.Online;
-import org.trestle.xmpp.server.Remaining;
+import org.trestle.xmpp.server.DrainProgress;
+import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.RedirectTargets;
 
 /**
  * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
@@ -126,11 +126,11 @@ final class FakeNode implements XmppControl, Membership {
             ServedDomains.only(new SharedSettings(tables)::domainNames));
     private final Operators operators = new Operators(tables, new KeyDerivation(random, 1, 16));
     private final Path data;
-    private final FileArea files;
+    private final PkiDirectory files;
     private final Directory directory = new LocalDirectory();
-    private final FakeQuestions second = new FakeQuestions(Map.of());
-    private final FakeQuestions questions = new FakeQuestions(Map.of(SECOND, second));
-    private final People people;
+    private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
+    private final FakeNodeRpc questions = new FakeNodeRpc(Map.of(SECOND, second));
+    private final SessionQuery people;
     List<String> objections = List.of();
 
     /** Selects the hosts whose certificate covers their name. */
@@ -141,59 +141,60 @@ final class FakeNode implements XmppControl, Membership {
     String host = "xmpp1.example.com";
 
     /** Additional alarms of this node. */
-    final List<Alarm> trouble = new ArrayList<>();
+    final List<Alarm> localAlarms = new ArrayList<>();
 
     /** The alarms of the second node. */
-    final List<Alarm> elsewhere = new ArrayList<>();
+    final List<Alarm> remoteAlarms = new ArrayList<>();
 
-    final List<Finding> ground = new ArrayList<>();
-    final Alarms alarms = new Alarms(List.of(new ClusterAlarms(cluster()), () -> trouble), new StoppedTime());
-    private final Watch watch;
-    final FakeZones zones = FakeZones.ofTheOlderArticle();
-    private final DnsCommands.Parts dns;
+    final List<Finding> hostFindings = new ArrayList<>();
+    final AlarmTracker alarms =
+            new AlarmTracker(List.of(new ClusterAlarms(cluster()), () -> localAlarms), new FrozenTimers());
+    private final ActivityMonitor watch;
+    final FakeZones zones = FakeZones.misconfiguredExample();
+    private final DnsCommands.Dependencies dns;
     private final BridgeProbe probe;
-    private final Doors doors;
+    private final PortProbe ports;
 
     /** The ports that no node can reach, with the error for each. */
-    final Map<Integer, String> shut = new HashMap<>();
+    final Map<Integer, String> blockedPorts = new HashMap<>();
 
     private final NodeFiles nodeFiles;
-    private final Snapshots snapshots;
+    private final BackupCreator snapshots;
     private final SupportCommands.Parts support;
     private final SyslogCommands syslog;
-    private final NodeChanges changes;
+    private final NodeStateManager changes;
     private NodeState state = NodeState.NEW;
     final FakeTurn turn = new FakeTurn(new TurnTables(tables, random), this);
-    ClusterStatus status = Statuses.alone();
+    ClusterStatus status = TestClusterStatuses.alone();
     private @Nullable String drainedTo;
-    private Remaining remaining = new Remaining(3, 2, null, false);
+    private DrainProgress remaining = new DrainProgress(3, 2, null, false);
 
     FakeNode(Path data) throws IOException {
         this.data = data;
         try (InputStream key = Objects.requireNonNull(FakeNode.class.getResourceAsStream("/keys/ssh.key"))) {
             Files.write(Files.createDirectories(data.resolve("tls")).resolve("ssh.key"), key.readAllBytes());
         }
-        files = FileArea.in(data);
-        changes = new NodeChanges(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
-        people(second, Stream.of(online("bob@example.com/desk", Online.Role.AWAY, "10.61.7.9")));
+        files = PkiDirectory.in(data);
+        changes = new NodeStateManager(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
+        people(second, Stream.of(online("bob@example.com/desk", OnlineEndpoint.Role.AWAY, "10.61.7.9")));
         people = people(
                 questions,
                 Stream.of(
-                        online("cb1.example.com", Online.Role.ACTIVE, "10.61.7.20"),
-                        online("alice@example.com/phone\u202e", Online.Role.SESSION, "10.61.7.8")));
+                        online("cb1.example.com", OnlineEndpoint.Role.ACTIVE, "10.61.7.20"),
+                        online("alice@example.com/phone\u202e", OnlineEndpoint.Role.SESSION, "10.61.7.8")));
         watch(second);
         watch = watch(questions);
         dns(second);
         dns = dns(questions);
         probe(second);
         probe = probe(questions);
-        doors(second);
-        doors = doors(questions);
+        ports(second);
+        ports = ports(questions);
         nodeFiles = new NodeFiles(config(data), new NodeConfig.Tls(null, null, null), files);
         snapshots(second);
         snapshots = snapshots(questions);
-        new AllAlarms(new Alarms(List.of(() -> elsewhere), new StoppedTime()), new FakeCluster(second));
-        new RelayRefusals(new RelayJournal(System::currentTimeMillis), new FakeCluster(second));
+        new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), new FakeCluster(second));
+        new ClusterRefusalQuery(new RelayEventLogger(System::currentTimeMillis), new FakeCluster(second));
         support = support(data);
         syslog = FakeLog.of(changes);
     }
@@ -214,26 +215,26 @@ final class FakeNode implements XmppControl, Membership {
         }
     }
 
-    private Snapshots snapshots(Questions node) {
-        return new Snapshots(
+    private BackupCreator snapshots(NodeRpc node) {
+        return new BackupCreator(
                 new FakeCluster(node),
-                new Everyone(new FakeCluster(node)),
+                new ClusterQuery(new FakeCluster(node)),
                 nodeFiles,
                 this::state,
                 Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));
     }
 
-    private Watch watch(Questions node) {
+    private ActivityMonitor watch(NodeRpc node) {
         Cluster cluster = new FakeCluster(node);
-        return FakeWatch.of(cluster, new Bridges(cluster, callBridges, settings()));
+        return FakeWatch.of(cluster, new BridgeLocations(cluster, callBridges, settings()));
     }
 
-    private DnsCommands.Parts dns(Questions node) {
+    private DnsCommands.Dependencies dns(NodeRpc node) {
         return zones.node(new FakeCluster(node), settings(), changes);
     }
 
-    private BridgeProbe probe(Questions node) {
+    private BridgeProbe probe(NodeRpc node) {
         Cluster cluster = new FakeCluster(node);
         return FakeProbe.of(
                 new BridgeProbe.Parts(
@@ -241,26 +242,26 @@ final class FakeNode implements XmppControl, Membership {
                         settings(),
                         callBridges,
                         new LoginJournal(Runnable::run, System::currentTimeMillis),
-                        new Settled(callBridges, directory, Instant::now),
-                        zones.resolver(() -> changes.now().dns()),
-                        new Everyone(cluster),
+                        new ResolvedRefusalTracker(callBridges, directory, Instant::now),
+                        zones.resolver(() -> changes.current().dns()),
+                        new ClusterQuery(cluster),
                         Runnable::run),
                 host -> certified.test(host));
     }
 
-    private Doors doors(Questions node) {
+    private PortProbe ports(NodeRpc node) {
         Cluster cluster = new FakeCluster(node);
         return FakeProbe.doors(
-                new Doors.Parts(
+                new PortProbe.Parts(
                         cluster,
-                        new Everyone(cluster),
-                        zones.resolver(() -> changes.now().dns()),
+                        new ClusterQuery(cluster),
+                        zones.resolver(() -> changes.current().dns()),
                         5223,
                         0,
                         () -> state().enabled(),
                         watch::bridgesConnected,
                         Runnable::run),
-                shut);
+                blockedPorts);
     }
 
     /** Registers a component connection on this node. */
@@ -270,7 +271,7 @@ final class FakeNode implements XmppControl, Membership {
 
     /** Registers the focus, one videobridge that accepts meetings, and one that reports no statistics. */
     void conference(String domain) {
-        Setup setup = Setup.of(domain, false);
+        JitsiInstallation setup = JitsiInstallation.of(domain, false);
         Jid focus = setup.focus().withResource("focus");
         Jid bridge = Jid.of("jvb@auth." + domain + "/one");
         String stats = "<stats xmlns='http://jitsi.org/protocol/colibri'><stat name='drain' value='false'/>"
@@ -278,26 +279,27 @@ final class FakeNode implements XmppControl, Membership {
         for (Jid each : List.of(focus, bridge)) {
             directory.bind(each.bare().toString(), String.valueOf(each.resource()), "of " + each, new byte[0]);
         }
-        Seats.take(tables, setup.brewery(), "focus", focus, "");
-        Seats.take(tables, setup.brewery(), "jvb-1", bridge, stats);
-        Seats.take(tables, setup.brewery(), "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
+        RoomRows.addOccupant(tables, setup.brewery(), "focus", focus, "");
+        RoomRows.addOccupant(tables, setup.brewery(), "jvb-1", bridge, stats);
+        RoomRows.addOccupant(tables, setup.brewery(), "jvb-2", Jid.of("jvb@auth." + domain + "/two"), "");
     }
 
     /** Creates two persistent rooms, one of them with an occupant. */
     void rooms() {
         BareJid team = BareJid.of("team@conference.example.com");
-        Seats.persistentRoom(tables, team, Map.of("alice@example.com", Affiliation.OWNER));
-        Seats.take(tables, team, "Alice", Jid.of("alice@example.com/desk"), "<show>away</show>");
-        Seats.persistentRoom(
+        RoomRows.persistentRoom(tables, team, Map.of("alice@example.com", Affiliation.OWNER));
+        RoomRows.addOccupant(tables, team, "Alice", Jid.of("alice@example.com/desk"), "<show>away</show>");
+        RoomRows.persistentRoom(
                 tables, BareJid.of("archive@conference.example.com"), Map.of("bob@example.com", Affiliation.OWNER));
     }
 
-    private static Online online(String jid, Online.Role role, String address) {
-        return new Online(jid, role, address, role != Online.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
+    private static OnlineEndpoint online(String jid, OnlineEndpoint.Role role, String address) {
+        return new OnlineEndpoint(
+                jid, role, address, role != OnlineEndpoint.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
     }
 
     /** Creates the session query of one node, with some refused logins on the second node. */
-    private People people(Questions node, Stream<Online> online) {
+    private SessionQuery people(NodeRpc node, Stream<OnlineEndpoint> online) {
         LoginJournal journal = new LoginJournal(
                 Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli());
         if (node.equals(second)) {
@@ -305,20 +307,20 @@ final class FakeNode implements XmppControl, Membership {
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");
         }
-        List<Online> all = online.toList();
-        Entries entries = new Entries(directory, accounts, callBridges, settings());
-        return new People(new FakeCluster(node), entries, all::stream, journal, Runnable::run);
+        List<OnlineEndpoint> all = online.toList();
+        DirectorySessionLister entries = new DirectorySessionLister(directory, accounts, callBridges, settings());
+        return new SessionQuery(new FakeCluster(node), entries, all::stream, journal, Runnable::run);
     }
 
     private final class FakeCluster implements Cluster {
-        private final Questions questions;
+        private final NodeRpc questions;
 
-        private FakeCluster(Questions questions) {
+        private FakeCluster(NodeRpc questions) {
             this.questions = questions;
         }
 
         @Override
-        public Questions questions() {
+        public NodeRpc rpc() {
             return questions;
         }
 
@@ -358,9 +360,9 @@ final class FakeNode implements XmppControl, Membership {
         }
 
         @Override
-        public CompletionStage<Void> standAside(boolean on) {
+        public CompletionStage<Void> avoidLeadership(boolean on) {
             if (on && status.peers().size() > 1) {
-                status = Statuses.whole(SECOND);
+                status = TestClusterStatuses.allUp(SECOND);
             }
             return CompletableFuture.completedFuture(null);
         }
@@ -372,12 +374,12 @@ final class FakeNode implements XmppControl, Membership {
         }
     }
 
-    Commands commands() {
+    CommandDispatcher commands() {
         return Capabilities.commands(capabilities());
     }
 
     List<Capability> capabilities() {
-        List<Capability> all = Capabilities.of(new Capabilities.Parts(
+        List<Capability> all = Capabilities.of(new Capabilities.Dependencies(
                 cluster(),
                 this,
                 settings(),
@@ -385,21 +387,21 @@ final class FakeNode implements XmppControl, Membership {
                 operators,
                 callBridges,
                 random,
-                new NamedFiles(files, this::state),
-                new Preflight(ServerTls.Provider.AUTO, host),
+                new PkiFileResolver(files, this::state),
+                new CertificateValidator(ServerTls.Provider.AUTO, host),
                 this,
                 people,
                 watch,
-                FakeJournal.of(data, cluster(), new StoppedTime()),
+                FakeJournal.of(data, cluster(), new FrozenTimers()),
                 turn,
-                new RelayRefusals(turn.journal(), cluster()),
-                new AllAlarms(alarms, cluster()),
-                FakeOut.of(cluster(), alarms, new StoppedTime()),
+                new ClusterRefusalQuery(turn.journal(), cluster()),
+                new AlarmCollector(alarms, cluster()),
+                FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers()),
                 dns,
                 probe,
-                doors,
+                ports,
                 new SshCommands.Parts(
-                        cluster(), operators, new SshAccess(tables), new SshPlace(new SshConfig(2222), data)),
+                        cluster(), operators, new SshAccess(tables), new SshPortState(new SshConfig(2222), data)),
                 new BackupCommands.Parts(
                         cluster(),
                         this,
@@ -408,14 +410,14 @@ final class FakeNode implements XmppControl, Membership {
                         this,
                         turn,
                         changes,
-                        account -> accounts.standing(account).expiry() != null),
-                new NodeDrain(new NodeDrain.Parts(cluster(), this, turn, 5223, 0, new StoppedTime())),
+                        account -> accounts.status(account).expiry() != null),
+                new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 syslog,
-                new FakeGround(() -> ground)));
+                new FakeHostChecks(() -> hostFindings)));
         for (Capability each : all) {
             if (each instanceof SupportCommands answering) {
-                answering.begin();
+                answering.start();
             }
         }
         return all;
@@ -423,15 +425,16 @@ final class FakeNode implements XmppControl, Membership {
 
     private SupportCommands.Parts support(Path data) {
         return new SupportCommands.Parts(
-                new Everyone(cluster()),
+                new ClusterQuery(cluster()),
                 watch,
-                new Facts(new Facts.Parts(
+                new NodeInfoCollector(new NodeInfoCollector.Parts(
                         Map.of("trestle.turn.users", "(not shown)"),
                         this::state,
                         Map::of,
-                        () -> Machine.now(data),
+                        () -> HostResources.now(data),
                         () -> Instant.parse("2026-11-21T15:30:00Z"))),
-                new KnownSecrets(callBridges, turn.shared(), new OtherRelays(tables), turnConfig(data), null),
+                new KnownSecrets(
+                        callBridges, turn.shared(), new ExternalTurnServerStore(tables), turnConfig(data), null),
                 callBridges,
                 Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));
@@ -443,7 +446,7 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     @Override
-    public void begin() {}
+    public void start() {}
 
     @Override
     public void close() {}
@@ -464,7 +467,7 @@ final class FakeNode implements XmppControl, Membership {
         return new SharedSettings(tables);
     }
 
-    FileArea files() {
+    PkiDirectory files() {
         return files;
     }
 
@@ -493,12 +496,14 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     @Override
-    public void leave(@Nullable Elsewhere elsewhere) {
-        remaining = elsewhere == null ? new Remaining(3, 2, null, false) : new Remaining(2, 1, "cb1.example.com", true);
+    public void evacuate(@Nullable RedirectTargets remoteAlarms) {
+        remaining = remoteAlarms == null
+                ? new DrainProgress(3, 2, null, false)
+                : new DrainProgress(2, 1, "cb1.example.com", true);
     }
 
     @Override
-    public Remaining remaining() {
+    public DrainProgress remaining() {
         return remaining;
     }
 
@@ -511,14 +516,14 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     @Override
-    public List<String> objections() {
+    public List<String> certificateProblems() {
         return objections;
     }
 
     @Override
-    public Serving serving() {
+    public ServiceStatus status() {
         NodeState.Certificate certificate = state.certificate();
-        return new Serving(
+        return new ServiceStatus(
                 state.enabled(),
                 state.enabled() ? "XMPP server running" : "XMPP server not running (disabled)",
                 state.listen().isEmpty() ? List.of("0.0.0.0") : state.listen(),
@@ -543,7 +548,7 @@ final class FakeNode implements XmppControl, Membership {
                 Duration.ofMillis(1500),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 9,
-                List.of(Statuses.peer(SELF, 1, true, Duration.ZERO)));
+                List.of(TestClusterStatuses.peer(SELF, 1, true, Duration.ZERO)));
         return CompletableFuture.completedFuture(null);
     }
 
@@ -560,7 +565,7 @@ final class FakeNode implements XmppControl, Membership {
             return CompletableFuture.failedFuture(
                     new MembershipException("this node has of its own: 1 of callbridges. Repeat with --drop-data"));
         }
-        status = Statuses.three(Role.FOLLOWER, SECOND, true);
+        status = TestClusterStatuses.three(Role.FOLLOWER, SECOND, true);
         return CompletableFuture.completedFuture(null);
     }
 
@@ -572,7 +577,7 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     @Override
-    public CompletionStage<Void> leave(
+    public CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
         if (!force && status.role() == Role.NO_QUORUM && status.notice() == null) {
             return CompletableFuture.failedFuture(new MembershipException("this node has lost its cluster"));
@@ -580,13 +585,13 @@ final class FakeNode implements XmppControl, Membership {
         boolean others = status.peers().size() > 1;
         return (others ? silence.get() : CompletableFuture.<Void>completedFuture(null)).thenAccept(silent -> {
             progress.accept("leaving");
-            status = Statuses.alone();
+            status = TestClusterStatuses.alone();
         });
     }
 
     @Override
-    public List<Former> former() {
-        return List.of(new Former(GONE, "xmpp4", Instant.parse("2026-11-20T08:00:00Z")));
+    public List<RemovedNode> removedNodes() {
+        return List.of(new RemovedNode(GONE, "xmpp4", Instant.parse("2026-11-20T08:00:00Z")));
     }
 
     @Override

@@ -11,24 +11,24 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.ClusterRelayProber;
 import org.trestle.node.turn.ClusterRelays;
-import org.trestle.node.turn.RelayAddress;
-import org.trestle.node.turn.RelayProbes;
+import org.trestle.node.turn.RelayAnnouncement;
 import org.trestle.node.turn.TestRelays;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.turn.TurnTables;
 import org.trestle.node.xmpp.XmppControl;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeTarget.Way;
-import org.trestle.turn.probe.ProbeVerdict;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
+import org.trestle.turn.probe.RelayProbeResult;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.DropReason;
 import org.trestle.turn.relay.FiveTuple;
-import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayCounters.Count;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
@@ -38,7 +38,7 @@ final class FakeTurn implements TurnControl {
 
     private final TurnTables tables;
     private final XmppControl node;
-    private final RelayJournal journal = new RelayJournal(NOW::toEpochMilli);
+    private final RelayEventLogger journal = new RelayEventLogger(NOW::toEpochMilli);
     int allocations;
     private RelayUsage usage = RelayUsage.NONE;
     private Duration wait = Duration.ZERO;
@@ -56,10 +56,10 @@ final class FakeTurn implements TurnControl {
     public void close() {}
 
     @Override
-    public void turnAway(boolean on) {}
+    public void setRedirecting(boolean on) {}
 
     @Override
-    public List<Instant> calls() {
+    public List<Instant> allocationStartTimes() {
         return Stream.iterate(NOW.minusSeconds(2040), begin -> begin.plusSeconds(900))
                 .limit(allocations)
                 .toList();
@@ -92,18 +92,18 @@ final class FakeTurn implements TurnControl {
     }
 
     @Override
-    public RelayJournal journal() {
+    public RelayEventLogger journal() {
         return journal;
     }
 
     @Override
-    public Relaying relaying() {
+    public RelayStatus status() {
         TurnState turn = state();
         NodeState.Certificate certificate = turn.certificate();
         Integer tlsPort = turn.tlsPort();
         List<String> listen = turn.listen();
         boolean running = enabled() || draining && allocations > 0;
-        return new Relaying(
+        return new RelayStatus(
                 running,
                 running ? "TURN server running" : "TURN server not running (disabled; \"turn enable\" starts it)",
                 listen == null ? List.of("0.0.0.0") : listen,
@@ -142,7 +142,7 @@ final class FakeTurn implements TurnControl {
                         "alice@example.com", new RelayUsage.User(1, 10, 1200, 20, 2400),
                         "bench", new RelayUsage.User(1, 1, 120, 0, 0))),
                 Map.of(Count.PACKETS_TO_PEER, 11L, Count.BYTES_TO_PEER, 1320L, Count.PACKETS_TO_CLIENT, 20L),
-                Map.of(Refusal.UNKNOWN_USER, 1L),
+                Map.of(RelayRefusal.UNKNOWN_USER, 1L),
                 Map.of(DropReason.NO_PERMISSION, 7L));
         FiveTuple client = new FiveTuple(address("198.51.100.7"), address("10.61.7.1"), Transport.UDP);
         journal.opened(new AllocationView(
@@ -158,8 +158,8 @@ final class FakeTurn implements TurnControl {
                 0,
                 0,
                 new AllocationView.Counts(10, 1200, 20, 2400, 0)));
-        journal.refused(client, "eve", Refusal.UNKNOWN_USER, "");
-        journal.refused(client, null, Refusal.BAD_REQUEST, "an attribute is too long");
+        journal.refused(client, "eve", RelayRefusal.UNKNOWN_USER, "");
+        journal.refused(client, null, RelayRefusal.BAD_REQUEST, "an attribute is too long");
     }
 
     private static TransportAddress address(String ip) {
@@ -167,15 +167,16 @@ final class FakeTurn implements TurnControl {
     }
 
     @Override
-    public List<ClusterRelays.Known> relays() {
+    public List<ClusterRelays.KnownRelay> relays() {
         TurnConfig.PortRange ports = new TurnConfig.PortRange(24000, 29999);
         String name = "turn1.example.com";
-        RelayAddress first = new RelayAddress(FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3);
+        RelayAnnouncement first =
+                new RelayAnnouncement(FakeNode.SELF, "10.61.7.1", 3478, 5349, 0, true, ports, name, name, 3);
         return List.of(
-                new ClusterRelays.Known(first, "xmpp1", true),
-                new ClusterRelays.Known(
+                new ClusterRelays.KnownRelay(first, "xmpp1", true),
+                new ClusterRelays.KnownRelay(
                         TestRelays.relay(FakeNode.SECOND, "10.61.7.2", 3478, 0, false, 20), "xmpp2", true),
-                new ClusterRelays.Known(
+                new ClusterRelays.KnownRelay(
                         TestRelays.relay(FakeNode.THIRD, "10.61.7.3", 3478, 5349, 443, true, 0), "xmpp3", false));
     }
 
@@ -198,25 +199,28 @@ final class FakeTurn implements TurnControl {
 
     /** The result of a probe; null for success. */
     @Nullable
-    ProbeVerdict verdict;
+    RelayProbeResult verdict;
 
     @Override
-    public List<RelayProbes.Probed> probe(String from, String to, List<Way> ways) {
-        RelayProbes.Probed relayed = new RelayProbes.Probed(
+    public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> ways) {
+        ClusterRelayProber.ProbeReport relayed = new ClusterRelayProber.ProbeReport(
                 "xmpp1",
                 "xmpp2",
-                ProbeTarget.Way.UDP,
-                new ProbeVerdict(ProbeVerdict.Outcome.RELAYED, "relayed: there and back in 2 ms", 2, 0));
+                ProbeTarget.Protocol.UDP,
+                new RelayProbeResult(RelayProbeResult.Outcome.RELAYED, "relayed: there and back in 2 ms", 2, 0));
         if (!from.isEmpty()) {
-            return List.of(verdict == null ? relayed : new RelayProbes.Probed(from, to, ProbeTarget.Way.UDP, verdict));
+            return List.of(
+                    verdict == null
+                            ? relayed
+                            : new ClusterRelayProber.ProbeReport(from, to, ProbeTarget.Protocol.UDP, verdict));
         }
         return List.of(
                 relayed,
-                new RelayProbes.Probed(
+                new ClusterRelayProber.ProbeReport(
                         "xmpp1",
                         "xmpp2",
-                        ProbeTarget.Way.TCP,
-                        new ProbeVerdict(ProbeVerdict.Outcome.REFUSED, "refused: 401", -1, 401)));
+                        ProbeTarget.Protocol.TCP,
+                        new RelayProbeResult(RelayProbeResult.Outcome.REFUSED, "refused: 401", -1, 401)));
     }
 
     @Override

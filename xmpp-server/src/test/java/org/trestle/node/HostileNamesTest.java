@@ -12,8 +12,8 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.Recorded;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.shell.Invocation;
 import org.trestle.turn.credentials.StaticUser;
 
@@ -25,7 +25,7 @@ final class HostileNamesTest {
     @TempDir
     Path data;
 
-    private Commands commands;
+    private CommandDispatcher commands;
     private FakeNode node;
 
     @BeforeEach
@@ -36,7 +36,7 @@ final class HostileNamesTest {
     }
 
     private String run(String... words) throws Exception {
-        Recorded terminal = new Recorded();
+        RecordingTerminal terminal = new RecordingTerminal();
         commands.run(new Invocation(words[0], List.of(words).subList(1, words.length)), terminal);
         return terminal.shown();
     }
@@ -69,7 +69,7 @@ final class HostileNamesTest {
                         "CB1.example.com",
                         "cb1.example.com",
                         "Expressway"),
-                node.turn().shared().book().revoked().keySet());
+                node.turn().shared().credentials().revoked().keySet());
     }
 
     @Test
@@ -79,7 +79,7 @@ final class HostileNamesTest {
                 .user(new StaticUser(NAME, "secret"))
                 .toCompletableFuture()
                 .get();
-        List<String> said = new ArrayList<>(List.of(
+        List<String> output = new ArrayList<>(List.of(
                 run("turn"),
                 run("turn", "credentials", "list"),
                 run("turn", "credentials", "revoke", NAME),
@@ -92,8 +92,8 @@ final class HostileNamesTest {
                 run("xmpp", "callbridge", "add", NAME),
                 run("xmpp", "multi_domain", "add", NAME),
                 run("xmpp", NAME)));
-        said.forEach(HostileNamesTest::assertHarmless);
-        for (String text : said.subList(0, 7)) {
+        output.forEach(HostileNamesTest::assertHarmless);
+        for (String text : output.subList(0, 7)) {
             assertTrue(text.contains(SHOWN), text);
         }
         String json = run("turn", "credentials", "list", "--json");
@@ -108,7 +108,7 @@ final class HostileNamesTest {
     }
 
     @Test
-    void anEmptyNameIsNobody() throws Exception {
+    void rejectsEmptyName() throws Exception {
         for (String name : List.of("", " ")) {
             assertTrue(run("turn", "credentials", "issue", name).startsWith("FAILURE: the name is empty"));
             assertTrue(run("turn", "credentials", "revoke", name).startsWith("FAILURE: the name is empty"));

@@ -23,17 +23,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.node.pki.Authority;
-import org.trestle.node.pki.Authority.Issued;
-import org.trestle.node.pki.Authority.Wish;
-import org.trestle.node.pki.Engines;
 import org.trestle.node.pki.IdentityFiles;
+import org.trestle.node.pki.InMemoryHandshake;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiFile;
-import org.trestle.node.xmpp.XmppOptions;
+import org.trestle.node.pki.TestCa;
+import org.trestle.node.pki.TestCa.CertificateSpec;
+import org.trestle.node.pki.TestCa.Issued;
+import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.net.TurnTls;
 import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 
 /** For every accepted key type and TLS provider, a client that trusts the root can connect. */
 final class KeyKindsTest {
@@ -43,20 +43,20 @@ final class KeyKindsTest {
     @ParameterizedTest
     @ValueSource(strings = {"secp256r1", "secp384r1", "secp521r1", "RSA", "RSASSA-PSS", "Ed25519", "Ed448"})
     void connects(String kind) throws Exception {
-        Authority root = Authority.root("Root");
-        Authority lower = root.below("Lower");
-        ServerKeys keys = new ServerKeys(identity(root, lower, Authority.ec("secp256r1")));
+        TestCa root = TestCa.root("Root");
+        TestCa lower = root.intermediate("Lower");
+        ServerKeys keys = new ServerKeys(identity(root, lower, TestCa.ec("secp256r1")));
         NodeOptions defaults = NodeOptions.load(null, data);
-        XmppOptions options = new XmppOptions(
+        XmppSettingsFactory options = new XmppSettingsFactory(
                 defaults.node(),
                 defaults.xmpp(),
                 keys,
                 List.of(),
                 ExternalServices.NONE,
-                LoginWatch.NONE,
+                LoginListener.NONE,
                 BufferBudgets.standalone());
         assertEquals("CN=secp256r1", connect(options.clientTls(), root));
-        KeyPair key = kind.startsWith("secp") ? Authority.ec(kind) : Authority.key(kind);
+        KeyPair key = kind.startsWith("secp") ? TestCa.ec(kind) : TestCa.key(kind);
         keys.replace(identity(root, lower, key), Map.of());
         assertEquals(
                 "CN=" + key.getPublic().getAlgorithm(),
@@ -66,11 +66,11 @@ final class KeyKindsTest {
                 "CN=" + key.getPublic().getAlgorithm(), connect(relay, root).replaceAll("secp.*", "EC"));
     }
 
-    private static ServerIdentity identity(Authority root, Authority lower, KeyPair key) throws Exception {
+    private static ServerIdentity identity(TestCa root, TestCa lower, KeyPair key) throws Exception {
         String name = key.getPublic().getAlgorithm().equals("EC")
                 ? "secp256r1"
                 : key.getPublic().getAlgorithm();
-        Issued issued = lower.issue(new Wish("CN=" + name, "example.com").with(key));
+        Issued issued = lower.issue(new CertificateSpec("CN=" + name, "example.com").with(key));
         return IdentityFiles.read(
                 new PkiFile("a.key", issued.keyPem()),
                 new PkiFile("a.crt", PemText.write(root.certificate(), lower.certificate(), issued.holder())),
@@ -79,7 +79,7 @@ final class KeyKindsTest {
     }
 
     /** Returns the subject of the server's certificate, which the client has verified for example.com. */
-    private static String connect(SslContext context, Authority root) throws Exception {
+    private static String connect(SslContext context, TestCa root) throws Exception {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         trusted.setCertificateEntry("root", root.certificate());
@@ -97,7 +97,7 @@ final class KeyKindsTest {
             assertFalse(
                     Arrays.stream(server.getEnabledCipherSuites()).anyMatch(suite -> suite.startsWith("TLS_RSA_")),
                     "each connection has keys of its own");
-            Engines.handshake(client, server);
+            InMemoryHandshake.handshake(client, server);
             return client.getSession().getPeerPrincipal().getName();
         } finally {
             ReferenceCountUtil.release(server);

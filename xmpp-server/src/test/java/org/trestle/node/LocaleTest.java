@@ -58,7 +58,7 @@ final class LocaleTest {
 
     private void awaitConsole(Process node) throws Exception {
         for (int tries = 0; tries < 600 && !Files.exists(directory.resolve("data/admin.sock")); tries++) {
-            assertTrue(!node.waitFor(200, TimeUnit.MILLISECONDS), () -> "the node ended:\n" + told("log"));
+            assertTrue(!node.waitFor(200, TimeUnit.MILLISECONDS), () -> "the node ended:\n" + output("log"));
         }
     }
 
@@ -71,10 +71,10 @@ final class LocaleTest {
             stdin.write(input.getBytes(StandardCharsets.UTF_8));
         }
         assertTrue(process.waitFor(90, TimeUnit.SECONDS));
-        return told("output");
+        return output("output");
     }
 
-    private String told(String file) {
+    private String output(String file) {
         try {
             return Files.readString(directory.resolve(file));
         } catch (IOException unreadable) {
@@ -95,10 +95,10 @@ final class LocaleTest {
         line.addAll(locale);
         line.addAll(words);
         // The node may still write its log while a command answers.
-        String told = words.get(0).equals(Main.class.getName()) ? "log" : "output";
+        String output = words.get(0).equals(Main.class.getName()) ? "log" : "output";
         ProcessBuilder builder = new ProcessBuilder(line)
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve(told).toFile());
+                .redirectOutput(directory.resolve(output).toFile());
         builder.environment().put("LC_ALL", "C");
         return builder.start();
     }

@@ -6,13 +6,13 @@ import org.junit.jupiter.api.Test;
 
 final class MainTest {
     @Test
-    void whatNobodyThoughtOfEndsTheProgramToo() {
-        assertEquals(1, Main.orEnd(() -> {
+    void unexpectedExceptionEndsTheProgram() {
+        assertEquals(1, Main.runOrFail(() -> {
             throw new IllegalStateException("thrown on purpose");
         }));
-        assertEquals(1, Main.orEnd(() -> {
+        assertEquals(1, Main.runOrFail(() -> {
             throw new NoClassDefFoundError("thrown on purpose");
         }));
-        assertEquals(0, Main.orEnd(() -> 0));
+        assertEquals(0, Main.runOrFail(() -> 0));
     }
 }

@@ -23,13 +23,13 @@ final class ManualTest {
     }
 
     @Test
-    void everyCommandAndOptionHasItsPlace() throws IOException {
+    void everyCommandAndOptionIsDocumented() throws IOException {
         List<String> pages = new ArrayList<>();
         for (String page : Manual.PAGES) {
             pages.add(typed("manual", page).replace("\\-", "-"));
         }
         String all = String.join("", pages);
-        List<String> missing = Capabilities.described().verbs().stream()
+        List<String> missing = Capabilities.described().commands().stream()
                 .map(verb -> verb.words())
                 .filter(words -> !all.contains("\\fB" + words))
                 .toList();

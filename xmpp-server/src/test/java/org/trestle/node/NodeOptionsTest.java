@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.auth.attempts.AnonymousLogins;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.cert.NameSource;
 import org.trestle.node.acme.AcmeConfig;
@@ -47,7 +47,7 @@ final class NodeOptionsTest {
                 new XmppConfig.Clients(
                         false,
                         AttemptLimits.DEFAULT,
-                        AnonymousLogins.Limits.DEFAULT,
+                        AnonymousLoginLimiter.Limits.DEFAULT,
                         null,
                         List.of(NameSource.XMPP_ADDR)),
                 config.xmpp().clients());
@@ -75,11 +75,11 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void anAuthorityIsAskedOnlyOnItsTerms() throws Exception {
+    void acmeRequiresAgreementToTheTerms() throws Exception {
         AcmeConfig acme = load("trestle.acme { enabled = true, terms-agreed = true, challenge = tls-alpn-01,"
                         + " contacts = [\"a@example.com\"] }")
                 .acme();
-        assertEquals(AcmeConfig.Way.TLS_ALPN_01, acme.way());
+        assertEquals(AcmeConfig.ChallengeType.TLS_ALPN_01, acme.challengeType());
         assertEquals(List.of("mailto:a@example.com"), acme.contacts());
         assertEquals("acme-v02.api.letsencrypt.org", acme.directory().getHost());
         for (String wrong : List.of(
@@ -94,12 +94,12 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void commandLineNamesTheDataDirectoryFirst() throws ConfigurationException {
+    void commandLineOverridesTheDataDirectory() throws ConfigurationException {
         assertEquals(directory, NodeOptions.load(null, directory).node().data());
     }
 
     @Test
-    void namesFileLineAndExpected() {
+    void errorsNameFileLineAndExpectedValue() {
         refuses(
                 "trestle {\n  listen.client = 70000\n}",
                 ", line 2: trestle.listen.client = 70000, expected a port, 1 to 65535");
@@ -122,7 +122,7 @@ final class NodeOptionsTest {
 
     /** Clients use the canonical form of the domain. Any other form in the file would be a domain without users. */
     @Test
-    void theDomainIsTheOneThatClientsName() throws Exception {
+    void canonicalizesTheDomain() throws Exception {
         for (String written : List.of("Example.COM", "\"example.com \"", "example.com.", "\uff45xample.com")) {
             assertEquals(
                     "example.com", load("trestle.domain = " + written).node().domain());
@@ -148,7 +148,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void aSharedPortIsOneOfItsOwn() throws Exception {
+    void sharedPortMustBeUnique() throws Exception {
         assertEquals(443, load("trestle.listen.shared = 443").node().listen().shared());
         assertEquals(0, load("trestle.turn.tls-port = null").node().listen().shared());
         refuses(
@@ -189,7 +189,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void saysWhatIsWrongWithTheRelayWithoutItsSecrets() {
+    void relayErrorsOmitSecrets() {
         refuses(
                 "trestle.turn.relay-ports = \"29999-24000\"",
                 "trestle.turn.relay-ports = \"29999-24000\", expected a range of ports from 1024 to 65535, the lower"
@@ -227,7 +227,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void namesWhatWasMeant() {
+    void suggestsSimilarOptions() {
         refuses(
                 "trestle {\n\n  listen.clients = 1\n}",
                 ", line 3: there is no option trestle.listen.clients; did you mean client?");
@@ -261,7 +261,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void saysWhereTheFileIsBroken() {
+    void reportsLocationOfSyntaxErrors() {
         refuses("trestle {\n data = \n}}", "node.conf, line 3: ");
         ConfigurationException missing = assertThrows(
                 ConfigurationException.class, () -> NodeOptions.load(directory.resolve("missing.conf"), null));
@@ -269,14 +269,14 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void aTimeHasItsUnitWhereverItComesFrom() {
+    void durationsRequireAUnit() {
         String expected = ", expected a time with its unit";
         refuses("trestle.turn.drain = \"300\"", "line 1: trestle.turn.drain = \"300\"" + expected);
         refuses("trestle.turn.drain = \" 5 \"", expected);
     }
 
     @Test
-    void saysWhatAnEditorHasDoneToTheFile() throws Exception {
+    void reportsEncodingProblems() throws Exception {
         Path file = directory.resolve("node.conf");
         Charset windows = Charset.forName("windows-1252");
         Files.write(file, "# für Müller\ntrestle.log.level = debug\r\n".getBytes(windows));
@@ -299,7 +299,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void aBrokenFileKeepsItsSecrets() throws Exception {
+    void syntaxErrorsOmitSecrets() throws Exception {
         for (String text :
                 List.of("[\"a:b\" \"secret\" = 1]", "[a:\"secret\"]", "[a:se`secret]", "{secret secret}", "\"secret")) {
             Files.writeString(directory.resolve("node.conf"), "trestle.turn.users = " + text);

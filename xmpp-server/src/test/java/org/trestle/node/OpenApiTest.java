@@ -19,54 +19,57 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.auth.Obstacle;
-import org.trestle.node.console.Verb;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.web.Door;
 import org.trestle.node.web.JsonTree;
+import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.api.DescriptionRoute;
-import org.trestle.node.web.api.Desk;
-import org.trestle.node.web.login.TestPeople;
+import org.trestle.node.web.api.OpenApiRoute;
+import org.trestle.node.web.api.WebCommandExecutor;
+import org.trestle.node.web.login.TestAdminAccounts;
 
 /** Tests the API as a client that knows only the OpenAPI document. */
 @Timeout(120)
 final class OpenApiTest {
-    private final Desk desk = new Desk(2);
-    private TestPeople people;
-    private Door door;
+    private final WebCommandExecutor executor = new WebCommandExecutor(2);
+    private TestAdminAccounts people;
+    private TestHttpServer server;
     private JsonTree document;
-    private List<Verb<?>> verbs;
+    private List<ConsoleCommand<?>> verbs;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
-        verbs = new FakeNode(data).commands().verbs();
-        people = new TestPeople();
-        List<Verb<?>> reached = new ArrayList<>();
+        verbs = new FakeNode(data).commands().commands();
+        people = new TestAdminAccounts();
+        List<ConsoleCommand<?>> reached = new ArrayList<>();
         verbs.forEach(verb -> reached.add(reached(verb)));
-        door = new Door(new DescriptionRoute(verbs), new CommandRoute(reached, people.administrators, desk));
-        document = JsonTree.of(door.get("/api/openapi.json").body());
+        server =
+                new TestHttpServer(new OpenApiRoute(verbs), new CommandRoute(reached, people.administrators, executor));
+        document = JsonTree.of(server.get("/api/openapi.json").body());
     }
 
     @AfterEach
     void close() {
-        door.close();
-        desk.close();
+        server.close();
+        executor.close();
         people.close();
     }
 
     /** Returns the command with a stub handler, which fails with a description of its arguments. */
-    private static <R> Verb<R> reached(Verb<R> verb) {
-        return new Verb<>(verb.words(), verb.usage(), verb.summary(), verb.right(), verb.result(), request -> {
-            int options = request.options().size();
-            throw new ConsoleException(
-                    Obstacle.CONFLICT,
-                    verb.words() + " with " + request.arguments().size() + " arguments and " + options + " options");
-        });
+    private static <R> ConsoleCommand<R> reached(ConsoleCommand<R> verb) {
+        return new ConsoleCommand<>(
+                verb.words(), verb.usage(), verb.summary(), verb.permission(), verb.result(), request -> {
+                    int options = request.options().size();
+                    throw new ConsoleException(
+                            ErrorCategory.CONFLICT,
+                            verb.words() + " with " + request.arguments().size() + " arguments and " + options
+                                    + " options");
+                });
     }
 
     @Test
-    void theDocumentIsWhole() {
+    void documentIsComplete() {
         assertEquals("3.0.3", document.at("openapi").text());
         Set<String> defined = document.at("components", "schemas").members().keySet();
         Set<String> operations = new HashSet<>();
@@ -95,7 +98,7 @@ final class OpenApiTest {
     }
 
     @Test
-    void eachCommandCanBeCalledByIt() throws Exception {
+    void everyCommandCanBeCalledFromTheDocument() throws Exception {
         Set<String> called = new HashSet<>();
         for (Map.Entry<String, JsonTree> path : document.at("paths").members().entrySet()) {
             for (Map.Entry<String, JsonTree> operation :
@@ -103,18 +106,18 @@ final class OpenApiTest {
                 boolean get = operation.getKey().equals("get");
                 Map<String, JsonTree> fields = get ? query(operation.getValue()) : body(operation.getValue());
                 HttpResponse<String> answer = get
-                        ? door.get(path.getKey() + "?" + form(fields), TestPeople.ADMIN)
-                        : door.ask(
+                        ? server.get(path.getKey() + "?" + form(fields), TestAdminAccounts.ADMIN)
+                        : server.request(
                                 "POST",
                                 path.getKey(),
                                 json(fields),
                                 "Content-Type",
                                 "application/json",
-                                TestPeople.ADMIN[0],
-                                TestPeople.ADMIN[1]);
+                                TestAdminAccounts.ADMIN[0],
+                                TestAdminAccounts.ADMIN[1]);
                 assertEquals(409, answer.statusCode(), path.getKey() + answer.body());
                 String words = path.getKey().replace("/api/v2/", "").replace('/', ' ');
-                Verb<?> verb = verbs.stream()
+                ConsoleCommand<?> verb = verbs.stream()
                         .filter(each -> each.words().equals(words))
                         .findFirst()
                         .orElseThrow();
@@ -125,13 +128,13 @@ final class OpenApiTest {
                 if (!get) {
                     assertEquals(
                             answer.body(),
-                            door.post(path.getKey(), form(fields), TestPeople.ADMIN)
+                            server.post(path.getKey(), form(fields), TestAdminAccounts.ADMIN)
                                     .body());
                 }
                 called.add(words);
             }
         }
-        assertEquals(verbs.stream().map(Verb::words).collect(Collectors.toSet()), called);
+        assertEquals(verbs.stream().map(ConsoleCommand::words).collect(Collectors.toSet()), called);
     }
 
     private static Map<String, JsonTree> query(JsonTree operation) {

@@ -13,14 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.cluster.Readiness;
+import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.shell.ConsoleServer;
 
 /** Scripts wait for READY in the log and then run their first command immediately. */
 final class ReadyTest {
     @Test
     void theConsoleListensWhenTheLogSaysReady(@TempDir Path place) throws Exception {
-        int base = SshConsole.free();
+        int base = SshConsoleFixture.freePort();
         Path file = Files.writeString(place.resolve("node.conf"), """
                 trestle {
                   data = data
@@ -39,7 +39,7 @@ final class ReadyTest {
             }
         };
         reader.start();
-        Logger log = (Logger) LoggerFactory.getLogger(Readiness.class);
+        Logger log = (Logger) LoggerFactory.getLogger(ReadinessMonitor.class);
         log.setLevel(Level.INFO);
         log.addAppender(reader);
         Node node = Node.start(NodeOptions.load(file, null));

@@ -63,7 +63,7 @@ final class RecordedSetupTest {
     Path place;
 
     private final Deque<AutoCloseable> closing = new ArrayDeque<>();
-    private final List<SshTyping> nodes = new ArrayList<>();
+    private final List<SshPromptClient> nodes = new ArrayList<>();
     private final List<SftpClient> files = new ArrayList<>();
     private KeyPair authority;
     private int base;
@@ -73,7 +73,7 @@ final class RecordedSetupTest {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
         keys.initialize(new ECGenParameterSpec("secp256r1"));
         authority = keys.generateKeyPair();
-        base = SshConsole.free();
+        base = SshConsoleFixture.freePort();
         List<CompletableFuture<Node>> starting = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             Path file = Files.writeString(
@@ -87,7 +87,7 @@ final class RecordedSetupTest {
                     """.formatted(i, base, base + 1, base + 2, base + 3));
             starting.add(CompletableFuture.supplyAsync(() -> started(file)));
         }
-        SshClient client = SshConsole.client();
+        SshClient client = SshConsoleFixture.client();
         closing.push(client::stop);
         for (CompletableFuture<Node> each : starting) {
             closing.push(each.get(60, TimeUnit.SECONDS));
@@ -106,9 +106,9 @@ final class RecordedSetupTest {
                                     password.toString(),
                                     "--node",
                                     place.resolve("data" + i).toString())));
-            ClientSession session = SshConsole.logIn(
-                    SshConsole.connect(client, "admin", "127.0.0." + i, base + 3), "the secret of " + i);
-            nodes.add(new SshTyping(session, "xmpp" + i));
+            ClientSession session = SshConsoleFixture.logIn(
+                    SshConsoleFixture.connect(client, "admin", "127.0.0." + i, base + 3), "the secret of " + i);
+            nodes.add(new SshPromptClient(session, "xmpp" + i));
             files.add(SftpClientFactory.instance().createSftpClient(session));
         }
     }
@@ -174,7 +174,7 @@ final class RecordedSetupTest {
     void endsInAWorkingCluster() throws Exception {
         ByteArrayOutputStream bundle = new ByteArrayOutputStream();
         for (int i = 1; i <= 3; i++) {
-            SshTyping node = nodes.get(i - 1);
+            SshPromptClient node = nodes.get(i - 1);
             node.done("pki csr xmpp" + i + " CN:example.com subjectAltName:xmpp" + i + ".example.com");
             try (InputStream request = files.get(i - 1).read("xmpp" + i + ".csr")) {
                 byte[] certificate = signed(request.readAllBytes());
@@ -191,7 +191,7 @@ final class RecordedSetupTest {
                                         authority.getPublic().getEncoded()))
                         .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))));
         for (int i = 1; i <= 3; i++) {
-            SshTyping node = nodes.get(i - 1);
+            SshPromptClient node = nodes.get(i - 1);
             assertTrue(node.type("pki list").contains("xmpp-cluster-bundle.crt"));
             node.done("xmpp domain example.com");
             node.done("xmpp listen 127.0.0." + i);
@@ -199,7 +199,7 @@ final class RecordedSetupTest {
             node.done("xmpp cluster trust xmpp-cluster-bundle.crt");
         }
 
-        SshTyping first = nodes.get(0);
+        SshPromptClient first = nodes.get(0);
         List<String> secrets = new ArrayList<>();
         for (String bridge : List.of("cb1", "cb2", "cb3")) {
             Matcher secret = SECRET.matcher(first.done("xmpp callbridge add " + bridge));
@@ -222,7 +222,7 @@ final class RecordedSetupTest {
                 "xmpp enable");
 
         String bridges = first.type("xmpp callbridge list");
-        for (SshTyping node : nodes) {
+        for (SshPromptClient node : nodes) {
             String status = node.type("xmpp cluster status");
             assertTrue(status.contains("3 of 3 up"), status);
             assertEquals(3, PEER.matcher(status).results().count(), status);
@@ -232,7 +232,7 @@ final class RecordedSetupTest {
         }
     }
 
-    private static void others(List<String> secrets, SshTyping node, String... lines) throws IOException {
+    private static void others(List<String> secrets, SshPromptClient node, String... lines) throws IOException {
         for (int i = 1; i <= 3; i++) {
             node.done("xmpp callbridge add-secret cb" + i, secrets.get(i - 1));
         }

@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.alarms.Alarm;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.manual.OptionReference;
 import org.trestle.node.web.api.CommandRoute;
 import org.trestle.testing.GeneratedPage;
@@ -27,7 +27,7 @@ import org.trestle.turn.relay.RelayCounters;
 
 /** Generates the reference pages from the definitions in the code, and fails when a page is out of date. */
 final class ReferencePagesTest {
-    private final List<Verb<?>> commands = Capabilities.described().verbs();
+    private final List<ConsoleCommand<?>> commands = Capabilities.described().commands();
 
     @Test
     void commands() throws IOException {
@@ -50,7 +50,7 @@ final class ReferencePagesTest {
                     .forEach(command -> page.row(
                             "`" + command.line() + "`",
                             command.summary(),
-                            command.right() == Verb.Right.LOOK ? "yes" : ""));
+                            command.permission() == ConsoleCommand.Permission.LOOK ? "yes" : ""));
         }
         page.verify();
     }
@@ -62,12 +62,12 @@ final class ReferencePagesTest {
                 the complete schemas at `/api/openapi.json`. Optional fields are in square brackets.
                 """);
         page.row("Method", "Path", "Fields", "Description");
-        for (Verb<?> command : commands) {
+        for (ConsoleCommand<?> command : commands) {
             String fields = Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
                     .map(ReferencePagesTest::field)
                     .collect(Collectors.joining(", "));
             page.row(
-                    !CommandRoute.isLook(command) ? "POST" : CommandRoute.takesBody(command) ? "GET, POST" : "GET",
+                    !CommandRoute.isReadOnly(command) ? "POST" : CommandRoute.takesBody(command) ? "GET, POST" : "GET",
                     "`" + CommandRoute.path(command) + "`",
                     fields,
                     command.summary());

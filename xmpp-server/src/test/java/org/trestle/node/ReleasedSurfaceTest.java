@@ -20,9 +20,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.Recorded;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.RecordingTerminal;
 import org.trestle.node.shell.Invocation;
 
 /**
@@ -34,7 +34,7 @@ final class ReleasedSurfaceTest {
     @TempDir
     Path data;
 
-    private Commands commands;
+    private CommandDispatcher commands;
 
     @BeforeEach
     void open() throws IOException {
@@ -64,11 +64,12 @@ final class ReleasedSurfaceTest {
      * flags.
      */
     @Test
-    void commandsTakeWhatTheyTook() throws IOException {
+    void commandsAcceptReleasedArguments() throws IOException {
         List<String> gone = new ArrayList<>();
         for (String line : released("command")) {
-            Verb<?> verb = commands.find(List.of(line.split(" [<\\[]")[0].split(" ")));
-            if (verb == null || !verb.usage().takes(line.substring(verb.words().length()))) {
+            ConsoleCommand<?> verb = commands.find(List.of(line.split(" [<\\[]")[0].split(" ")));
+            if (verb == null
+                    || !verb.usage().acceptsAllOf(line.substring(verb.words().length()))) {
                 gone.add(line);
             }
         }
@@ -76,7 +77,7 @@ final class ReleasedSurfaceTest {
     }
 
     @Test
-    void answersHaveTheFieldsThatTheyHad() throws IOException {
+    void resultsKeepReleasedFields() throws IOException {
         List<String> gone = new ArrayList<>();
         for (String line : released("json")) {
             String words = line.substring(0, line.indexOf('.')).strip();
@@ -94,7 +95,7 @@ final class ReleasedSurfaceTest {
         List<String> typed = new ArrayList<>(List.of(words.split(" ")));
         String program = typed.remove(0);
         typed.addAll(List.of("help", "--json"));
-        Recorded terminal = new Recorded();
+        RecordingTerminal terminal = new RecordingTerminal();
         commands.run(new Invocation(program, typed), terminal);
         Set<String> places = new TreeSet<>();
         try (JsonParser parser = new JsonFactory().createParser(terminal.shown())) {
@@ -110,7 +111,7 @@ final class ReleasedSurfaceTest {
     }
 
     @Test
-    void configurationsMeanWhatTheyMeant() throws IOException {
+    void releasedOptionsStillExist() throws IOException {
         Config reference = ConfigFactory.parseResources(ReleasedSurfaceTest.class.getClassLoader(), "reference.conf");
         assertNotNull(reference.getConfig("trestle"));
         List<String> gone = released("option").stream()

@@ -33,12 +33,12 @@ final class SftpAreaTest {
     @TempDir
     Path data;
 
-    private SshConsole console;
+    private SshConsoleFixture console;
     private SftpClient ops;
 
     @BeforeEach
     void open() throws Exception {
-        console = new SshConsole(data);
+        console = new SshConsoleFixture(data);
         console.people.operator("ops", Role.ADMIN);
         ops = sftp("ops");
     }
@@ -76,7 +76,7 @@ final class SftpAreaTest {
     }
 
     @Test
-    void requestsComeOutCertificatesAndKeysGoInAndCommandsKnowThemByName() throws Exception {
+    void transferredFilesAreAvailableToCommands() throws Exception {
         assertEquals(0, console.type("ops", "pki csr xmpp1 CN:example.com").exit());
         assertEquals(Set.of("xmpp1.csr", "xmpp1.key"), names(ops));
         try (InputStream request = ops.read("xmpp1.csr")) {
@@ -91,22 +91,22 @@ final class SftpAreaTest {
                 SftpConstants.SSH_FX_PERMISSION_DENIED,
                 () -> ops.read("users.csv").readAllBytes());
         console.type("ops", "xmpp domain example.com");
-        SshConsole.Answer imported = console.type("ops", "xmpp user import users.csv");
+        SshConsoleFixture.Answer imported = console.type("ops", "xmpp user import users.csv");
         assertTrue(imported.out().startsWith("SUCCESS: 1 added"), imported.toString());
-        SshConsole.Answer missing = console.type("ops", "xmpp certs server.key server.crt");
+        SshConsoleFixture.Answer missing = console.type("ops", "xmpp certs server.key server.crt");
         assertEquals(
                 "FAILURE: no file server.key was uploaded with sftp, nor is it on the node (\"pki list\")\n",
                 missing.out());
     }
 
     @Test
-    void aFileIsThereWhenItIsWhole() throws Exception {
+    void uploadAppearsOnlyWhenComplete() throws Exception {
         put(ops, "a.crt", new byte[] {1, 2, 3});
         SftpClient.CloseableHandle half =
                 ops.open("a.crt", SftpClient.OpenMode.Write, SftpClient.OpenMode.Truncate, SftpClient.OpenMode.Create);
         ops.write(half, 0, new byte[] {9}, 0, 1);
         ops.getSession().close(true);
-        SshConsole.until("what was half is gone", () -> {
+        SshConsoleFixture.until("what was half is gone", () -> {
             try (var files = Files.list(data.resolve("pki"))) {
                 return files.count() == 1;
             } catch (IOException unreadable) {
@@ -117,7 +117,7 @@ final class SftpAreaTest {
     }
 
     @Test
-    void namesDoNotLeaveTheArea() throws Exception {
+    void rejectsPathsOutsideTheFileStore() throws Exception {
         Files.createDirectory(data.resolve("pki/installed-1"));
         Files.writeString(data.resolve("pki/installed-1/key"), "secret");
         for (String name : List.of("/../../etc/passwd", "installed-1/key", "installed-1", "a b", ".hidden", "x.new")) {
@@ -149,7 +149,7 @@ final class SftpAreaTest {
     }
 
     @Test
-    void aFileHasItsLimit() throws Exception {
+    void limitsFileSize() throws Exception {
         byte[] piece = new byte[1 << 20];
         assertThrows(IOException.class, () -> {
             try (OutputStream out = ops.write("large.csv")) {

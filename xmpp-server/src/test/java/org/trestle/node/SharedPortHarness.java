@@ -40,22 +40,22 @@ import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.ConfigFile;
-import org.trestle.node.pki.SelfSigned;
+import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.turn.NodeRelay;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnOnPort;
 import org.trestle.node.turn.TurnOptions;
-import org.trestle.node.xmpp.XmppOnPort;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.node.xmpp.XmppPortService;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.TurnTls;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeTarget.Way;
-import org.trestle.turn.probe.ProbeVerdict;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.probe.RelayProbe;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.probe.RelayProbeResult;
+import org.trestle.turn.relay.AlternateServers;
 import org.trestle.xmpp.stream.ClientListener;
 import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.FakeHost;
@@ -118,16 +118,16 @@ abstract class SharedPortHarness {
                 directory.resolve("turn.conf"),
                 "trestle.turn { users = [\"bench:secret\"], relay-ports = \"29000-29999\" }")));
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        CredentialBook book = CredentialBook.of(config.users());
+        CredentialSnapshot book = CredentialSnapshot.of(config.users());
         // The relay has no ports of its own; all its connections come through the shared port.
         RelayPlan plan = new RelayPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
         relay = NodeRelay.start(
                         plan,
-                        new NodeRelay.Parts(
+                        new NodeRelay.Dependencies(
                                 "trestle",
                                 () -> book,
-                                Alternates.NONE,
-                                new RelayJournal(System::currentTimeMillis),
+                                AlternateServers.NONE,
+                                new RelayEventLogger(System::currentTimeMillis),
                                 turnKeys,
                                 Set.of(),
                                 List::of))
@@ -136,7 +136,7 @@ abstract class SharedPortHarness {
     }
 
     static ServerIdentity identity(String name, String... hosts) throws Exception {
-        return new SelfSigned(Files.createDirectory(directory.resolve(name)), new SecureRandom())
+        return new SelfSignedIdentityStore(Files.createDirectory(directory.resolve(name)), new SecureRandom())
                 .identity(List.of(hosts), Instant.now());
     }
 
@@ -165,7 +165,7 @@ abstract class SharedPortHarness {
     void open(Predicate<InetAddress> proxies, SharedLimits limits) throws Exception {
         CertificateNames names = new CertificateNames(() -> turnIdentity, xmppKeys, () -> null);
         List<PortService> services = List.of(
-                new XmppOnPort(() -> xmppTls, (channel, peer) -> {
+                new XmppPortService(() -> xmppTls, (channel, peer) -> {
                     if (xmppRuns) {
                         streams.adopt(channel, peer);
                     }
@@ -173,7 +173,7 @@ abstract class SharedPortHarness {
                 }),
                 new TurnOnPort(
                         turnTls,
-                        names::onlyTheRelays,
+                        names::matchesOnlyRelay,
                         (channel, whose) -> relayRuns ? relay.adopt(channel, whose) : null),
                 new HttpServer(
                         new HttpServer.Settings(List.of(), () -> xmppTls, address -> false, HttpLimits.DEFAULT)));
@@ -211,10 +211,10 @@ abstract class SharedPortHarness {
         assertTrue(client.until("</message>").contains("Romeo?"));
     }
 
-    void relays(Way way) {
+    void relays(Protocol way) {
         ProbeTarget target = new ProbeTarget("node1", present(port).address(), way);
-        ProbeVerdict verdict = new RelayProbe(LOGIN, new SecureRandom(), 40).run(target, target);
-        assertEquals(ProbeVerdict.Outcome.RELAYED, verdict.outcome(), verdict.words());
+        RelayProbeResult verdict = new RelayProbe(LOGIN, new SecureRandom(), 40).run(target, target);
+        assertEquals(RelayProbeResult.Outcome.RELAYED, verdict.outcome(), verdict.message());
     }
 
     /** Sends a Binding request and returns the mapped address from the response. */

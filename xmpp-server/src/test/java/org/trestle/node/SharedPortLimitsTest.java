@@ -21,7 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.trestle.net.Admission;
 import org.trestle.net.admission.BusyGate;
 import org.trestle.net.port.SharedLimits;
-import org.trestle.turn.probe.ProbeTarget.Way;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
 
@@ -31,7 +31,7 @@ import org.trestle.xmpp.stream.WireClient;
 final class SharedPortLimitsTest extends SharedPortHarness {
 
     @Test
-    void whatIsNeitherIsClosedWithoutAWord() throws Exception {
+    void closesUnknownProtocolSilently() throws Exception {
         open();
         for (String words : List.of("\u00ff\u00fe", "\0\1\0\0nope")) {
             Socket socket = socket();
@@ -56,7 +56,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void whoSaysTooLittleForTooLongIsClosed() throws Exception {
+    void closesConnectionThatSendsTooLittle() throws Exception {
         open(from -> false, new SharedLimits(1_000, 100, Duration.ofMillis(300)));
         assertCloses(socket());
         Socket half = socket();
@@ -69,7 +69,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void whoSaysNothingAfterTlsIsClosed() throws Exception {
+    void closesConnectionThatIsIdleAfterTls() throws Exception {
         open(from -> false, new SharedLimits(1_000, 100, Duration.ofSeconds(2)));
         try (WireClient client = client()) {
             try {
@@ -83,7 +83,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void ofTheUndecidedOfAnAddressTheOldestMakesRoom() throws Exception {
+    void evictsOldestUndecidedConnectionOfAnAddress() throws Exception {
         open(from -> false, new SharedLimits(1_000, 2, LONG));
         Socket oldest = socket();
         try (Socket second = socket();
@@ -96,7 +96,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void whenTooManyAreUndecidedTheOldestMakesRoom() throws Exception {
+    void evictsOldestUndecidedConnectionAtTheTotalLimit() throws Exception {
         open(from -> false, new SharedLimits(1, 100, LONG));
         Socket first = socket();
         first.getOutputStream().write(BINDING, 0, 4);
@@ -108,7 +108,7 @@ final class SharedPortLimitsTest extends SharedPortHarness {
     }
 
     @Test
-    void anyBytesLeaveNothingBehind() throws Exception {
+    void randomInputLeaksNothing() throws Exception {
         open();
         Random random = new Random(161);
         byte[] beginnings = {0x16, 0x00, 0x01, '<', 'G', '\r', (byte) 0xef, 0x40};
@@ -128,8 +128,8 @@ final class SharedPortLimitsTest extends SharedPortHarness {
             }
         }
         assertEquals(0, count("internal-error"));
-        assertEquals(0, streams.entrance().counters().total(StreamCounters.Event.INTERNAL_ERROR));
-        relays(Way.TCP);
+        assertEquals(0, streams.endpoint().counters().total(StreamCounters.Event.INTERNAL_ERROR));
+        relays(Protocol.TCP);
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.port.SharedLimits;
-import org.trestle.turn.probe.ProbeTarget.Way;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.WireClient;
 
@@ -31,7 +31,7 @@ import org.trestle.xmpp.stream.WireClient;
 final class SharedPortTest extends SharedPortHarness {
 
     @Test
-    void servesXmppThatTlsNegotiates() throws Exception {
+    void servesXmppSelectedByAlpn() throws Exception {
         open();
         try (WireClient client = client().with(CLIENT)) {
             client.startTls("xmpp-client");
@@ -44,11 +44,11 @@ final class SharedPortTest extends SharedPortHarness {
             assertTrue(channel.bindings().types().contains("tls-server-end-point"));
         }
         assertEquals(1, count("xmpp"));
-        assertEquals(1, streams.entrance().counters().total(StreamCounters.Event.AUTHENTICATED));
+        assertEquals(1, streams.endpoint().counters().total(StreamCounters.Event.AUTHENTICATED));
     }
 
     @Test
-    void servesXmppOverTlsThatNegotiatesNothing() throws Exception {
+    void servesXmppOverTlsWithoutAlpn() throws Exception {
         open();
         try (WireClient client = client()) {
             client.startTls();
@@ -72,7 +72,7 @@ final class SharedPortTest extends SharedPortHarness {
 
     @ParameterizedTest
     @ValueSource(strings = {" ", "\n", "\u00ef\u00bb\u00bf", "<?xml version='1.0'?>"})
-    void xmppMayBeginWithLessThanAStream(String before) throws Exception {
+    void xmppMayBeginWithWhitespaceOrByteOrderMark(String before) throws Exception {
         open();
         try (Socket socket = socket()) {
             socket.getOutputStream().write(before.getBytes(ISO_8859_1));
@@ -84,24 +84,24 @@ final class SharedPortTest extends SharedPortHarness {
     }
 
     @Test
-    void relaysOverTlsThatNegotiatesNothing() throws Exception {
+    void relaysOverTlsWithoutAlpn() throws Exception {
         open();
-        relays(Way.TLS);
+        relays(Protocol.TLS);
         assertEquals(2, count("turn"));
     }
 
     @Test
     void relaysWithoutTls() throws Exception {
         open();
-        relays(Way.TCP);
+        relays(Protocol.TCP);
         assertEquals(2, count("turn"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"stun.turn", "stun.nat-discovery"})
-    void servesTurnThatTlsNegotiates(String protocol) throws Exception {
+    void servesTurnSelectedByAlpn(String protocol) throws Exception {
         open();
-        try (WireClient client = client().asking("turn.example.com")) {
+        try (WireClient client = client().withServerName("turn.example.com")) {
             client.startTls("http/1.1", protocol);
             assertEquals(protocol, client.applicationProtocol());
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
@@ -123,7 +123,7 @@ final class SharedPortTest extends SharedPortHarness {
     }
 
     @Test
-    void otherProtocolsAreRefusedInTheWordsOfTls() throws Exception {
+    void otherProtocolsGetATlsAlert() throws Exception {
         open();
         try (WireClient client = client()) {
             SSLException refused = assertThrows(SSLException.class, () -> client.startTls("h2", "h3"));
@@ -133,37 +133,38 @@ final class SharedPortTest extends SharedPortHarness {
     }
 
     @Test
-    void withoutAProtocolTheNameChoosesTheCertificateAndTheFirstBytesTheServer() throws Exception {
+    void withoutAlpnSniChoosesCertificateAndFirstBytesChooseService() throws Exception {
         open();
-        try (WireClient client = client().asking("turn.example.com")) {
+        try (WireClient client = client().withServerName("turn.example.com")) {
             client.startTls();
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
             binding(client.socket());
         }
-        try (WireClient client = client().asking("example.com")) {
+        try (WireClient client = client().withServerName("example.com")) {
             client.startTls();
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
             binding(client.socket());
         }
-        try (WireClient client = client().asking("127.0.0.1")) { // a client that connects by address sends no SNI name
+        try (WireClient client =
+                client().withServerName("127.0.0.1")) { // a client that connects by address sends no SNI name
             client.startTls();
             assertEquals(turnIdentity.chain().get(0), client.serverCertificate());
         }
-        try (WireClient client = client().asking("elsewhere.example.org")) {
+        try (WireClient client = client().withServerName("elsewhere.example.org")) {
             client.startTls();
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
         }
     }
 
     @Test
-    void aServerThatDoesNotRunTakesNobody() throws Exception {
+    void stoppedServiceRefusesConnections() throws Exception {
         open();
         relayRuns = false;
         xmppRuns = false;
         Socket turn = socket();
         turn.getOutputStream().write(BINDING);
         assertCloses(turn);
-        try (WireClient client = client().asking("turn.example.com")) {
+        try (WireClient client = client().withServerName("turn.example.com")) {
             client.startTls("stun.turn");
             assertEquals("", client.rest());
         }
@@ -180,7 +181,7 @@ final class SharedPortTest extends SharedPortHarness {
     }
 
     @Test
-    void aProxyTellsWhoTheClientIs() throws Exception {
+    void readsClientAddressFromProxyHeader() throws Exception {
         open(from -> true, new SharedLimits(1_000, 100, LONG));
         for (boolean slowly : new boolean[] {false, true}) {
             try (Socket socket = socket()) {
@@ -206,7 +207,7 @@ final class SharedPortTest extends SharedPortHarness {
     }
 
     @Test
-    void aCertificateThatIsRenewedCountsFromTheNextConnectionOn() throws Exception {
+    void renewedCertificateAppliesToNewConnections() throws Exception {
         open();
         ServerIdentity renewed = identity("renewed", "example.com");
         try (WireClient before = client()) {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator.Role;
-import org.trestle.node.console.Done;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 
 /** Tests the interactive SSH prompt. */
 @Timeout(120)
@@ -23,22 +23,22 @@ final class SshPromptTest {
 
     private final CountDownLatch begun = new CountDownLatch(1);
     private final CountDownLatch slow = new CountDownLatch(1);
-    private SshConsole console;
-    private SshTyping ops;
+    private SshConsoleFixture console;
+    private SshPromptClient ops;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
-        console = new SshConsole(data, Verb.change("slow", "", "waits for the test", request -> {
+        console = new SshConsoleFixture(data, ConsoleCommand.change("slow", "", "waits for the test", request -> {
             begun.countDown();
             try {
                 slow.await();
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
             }
-            return Done.of("at last");
+            return Confirmation.of("at last");
         }));
         console.people.operator("ops", Role.ADMIN);
-        ops = new SshTyping(console.logIn("ops", "secret"), console.name);
+        ops = new SshPromptClient(console.logIn("ops", "secret"), console.name);
     }
 
     @AfterEach
@@ -66,8 +66,8 @@ final class SshPromptTest {
     @Test
     void passwordsAreAskedForTwiceAndNeitherShownNorRemembered() throws Exception {
         ops.done("xmpp domain example.com");
-        String said = ops.type("xmpp user add alice@example.com", "her secret", "her secret");
-        assertEquals("SUCCESS: user alice@example.com added", said);
+        String output = ops.type("xmpp user add alice@example.com", "her secret", "her secret");
+        assertEquals("SUCCESS: user alice@example.com added", output);
         ops.type("turn credentials joe letmein example.com");
         ops.type("turn credentails joe letmein example.com");
         ops.press(UP);
@@ -82,14 +82,14 @@ final class SshPromptTest {
         ops.until("may still complete");
         assertTrue(ops.type("xmpp status").startsWith("STATUS"));
         ops.press("exit\r");
-        SshConsole.until("the shell has ended", ops::isClosed);
+        SshConsoleFixture.until("the shell has ended", ops::isClosed);
     }
 
     @Test
     void programsHaveNoPrompt() throws Exception {
         console.people.operator("script", Role.API);
         try (ClientSession session = console.logIn("script", "secret")) {
-            assertTrue(new SshTyping(session).until("xmpp status").contains("is an API account"));
+            assertTrue(new SshPromptClient(session).until("xmpp status").contains("is an API account"));
         }
     }
 }

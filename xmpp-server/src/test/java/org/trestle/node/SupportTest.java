@@ -19,11 +19,11 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.node.console.Commands;
-import org.trestle.node.console.FieldCall;
-import org.trestle.node.console.Verb;
-import org.trestle.node.turn.other.OtherRelay.Field;
-import org.trestle.node.turn.other.OtherRelays;
+import org.trestle.node.console.ApiCommandCall;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.turn.external.ExternalTurnServer.Field;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
 
 /**
  * Puts a distinctive secret in every place that holds one, and checks that the support bundle contains none of them in
@@ -40,9 +40,10 @@ final class SupportTest {
         return text;
     }
 
-    private static void run(Commands commands, String words, Map<String, List<String>> fields) throws Exception {
-        Verb<?> verb = commands.find(List.of(words.split(" ")));
-        FieldCall.Outcome outcome = FieldCall.run(verb, fields, Verb.Right.CHANGE);
+    private static void run(CommandDispatcher commands, String words, Map<String, List<String>> fields)
+            throws Exception {
+        ConsoleCommand<?> verb = commands.find(List.of(words.split(" ")));
+        ApiCommandCall.Outcome outcome = ApiCommandCall.run(verb, fields, ConsoleCommand.Permission.CHANGE);
         assertEquals(0, outcome.exit(), words + ": " + outcome.json());
     }
 
@@ -57,9 +58,9 @@ final class SupportTest {
     }
 
     @Test
-    void aScanFindsNoSecret() throws Exception {
+    void bundleContainsNoSecret() throws Exception {
         FakeNode node = new FakeNode(data);
-        Commands commands = node.commands();
+        CommandDispatcher commands = node.commands();
         run(commands, "xmpp domain", Map.of("domain-name", List.of("example.com")));
         run(
                 commands,
@@ -89,7 +90,7 @@ final class SupportTest {
                 .rotate(secret("shared-key-of-all-relays-84"), node.turn.now())
                 .toCompletableFuture()
                 .join();
-        new OtherRelays(node.cluster().tables())
+        new ExternalTurnServerStore(node.cluster().tables())
                 .add(Map.of(
                         Field.SERVER_ADDRESS,
                         "turn.example.com",
@@ -110,8 +111,9 @@ final class SupportTest {
         node.log(Files.readString(data.resolve("pki/own.key")).replace('\n', ' '));
         node.log("join trestle-" + secret("aevkfsbvxhoiwte7uoedrg7g2uc3j4ieu3oli6ocooa5g32cirq"));
 
-        Verb<?> bundle = commands.find(List.of("support", "bundle"));
-        String json = FieldCall.run(bundle, Map.of(), Verb.Right.CHANGE).json();
+        ConsoleCommand<?> bundle = commands.find(List.of("support", "bundle"));
+        String json = ApiCommandCall.run(bundle, Map.of(), ConsoleCommand.Permission.CHANGE)
+                .json();
         String base64 = json.substring(json.indexOf("base64,") + "base64,".length(), json.lastIndexOf('"'));
         Map<String, String> texts = unpacked(Base64.getDecoder().decode(base64));
 

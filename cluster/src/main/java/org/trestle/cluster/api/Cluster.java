@@ -7,13 +7,13 @@ import java.util.function.Consumer;
 /** The services that a running cluster member offers to the rest of the node. Thread-safe. */
 public interface Cluster {
     /** From this {@link #level} on, all members report which stanzas they have delivered to components. */
-    int RECEIPTS = 3;
+    int LEVEL_COMPONENT_RECEIPTS = 3;
 
     /**
      * From this feature level on, a standby announces its availability, keeps sessions across its own epochs, and can
      * be asked for a session more than once.
      */
-    int LASTING_HEIRS = 4;
+    int LEVEL_DURABLE_STANDBY = 4;
 
     /** From this feature level on, all members apply the same quotas to the replicated state and can hand sessions over. */
     int RESOURCE_LIMITS = 5;
@@ -26,18 +26,18 @@ public interface Cluster {
 
     NodeBus bus();
 
-    Questions questions();
+    NodeRpc rpc();
 
     ClusterStatus status();
 
-    /** Reports the current state to {@code witness} before returning, and every cluster event afterwards. */
-    default Subscription observe(Witness witness) {
+    /** Reports the current state to {@code listener} before returning, and every cluster event afterwards. */
+    default Subscription observe(ClusterListener listener) {
         return () -> {};
     }
 
     /** Returns the assignment of the standby that takes over this node's sessions if the node is lost. */
-    default Heirs heirs() {
-        return Heirs.NONE;
+    default StandbyAssignment standbys() {
+        return StandbyAssignment.NONE;
     }
 
     /** Returns the feature level that all members support. Each release that extends the cluster protocol raises it. */
@@ -56,7 +56,7 @@ public interface Cluster {
      * if the process was paused for longer than its lease and has not fenced itself yet. Other nodes may have taken
      * over by then.
      */
-    default boolean mayAct() {
+    default boolean hasValidLease() {
         return serving();
     }
 
@@ -64,7 +64,7 @@ public interface Cluster {
      * Transfers leadership and avoids becoming leader while {@code on} is true, for a node that is about to stop.
      * Completes when another node has been asked to start an election.
      */
-    default CompletionStage<Void> standAside(boolean on) {
+    default CompletionStage<Void> avoidLeadership(boolean on) {
         return CompletableFuture.completedFuture(null);
     }
 

@@ -28,7 +28,7 @@ public record ClusterStatus(
         long commitIndex,
         List<Peer> peers,
         @Nullable String notice,
-        @Nullable StateUse state) {
+        @Nullable StateUsage state) {
 
     /**
      * A cluster member.
@@ -100,7 +100,7 @@ public record ClusterStatus(
     }
 
     /** Returns how many more voters may fail without losing quorum. Negative if quorum is already lost. */
-    public long mayLose() {
+    public long failureTolerance() {
         return votersUp() - (voters() / 2 + 1);
     }
 }

@@ -33,7 +33,7 @@ public interface Directory {
         default void unbound(Binding binding, Cause cause) {}
 
         /** The session's node was lost, and the standby holds the session for resumption. */
-        default void waits(Binding before, Binding after) {}
+        default void suspended(Binding before, Binding after) {}
 
         /** The session has moved to another node. */
         default void moved(Binding before, Binding after) {}
@@ -61,10 +61,10 @@ public interface Directory {
      * Like {@link #bind}, but does not replace another session; the result is empty if the JID is in use. Of two
      * concurrent calls on any nodes, exactly one succeeds.
      *
-     * @param instead the one session that may be replaced, or null
+     * @param replaceable the one session that may be replaced, or null
      */
     CompletionStage<Optional<Binding>> bindFree(
-            String account, String resource, String session, byte[] attributes, @Nullable String instead);
+            String account, String resource, String session, byte[] attributes, @Nullable String replaceable);
 
     /**
      * Moves a session to this node. The result is empty if the session has ended or, from feature level 5 on, if it is no
@@ -104,7 +104,7 @@ public interface Directory {
     List<Attachment> attachments(String domain);
 
     /** Returns the log index that this view has applied. A binding with a higher {@link Binding#index} is newer. */
-    long position();
+    long appliedIndex();
 
     /** Number of bindings in the whole cluster. */
     int size();

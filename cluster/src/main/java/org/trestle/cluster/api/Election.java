@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param at when the node observed it
  * @param before the previous leader, or null if none was known
  * @param gap how long there was no leader, or null if no previous leader was known
- * @param parting why the previous leader stepped down if it was this node, otherwise null
+ * @param stepDownReason why the previous leader stepped down if it was this node, otherwise null
  */
 public record Election(
         Instant at,
@@ -18,10 +18,10 @@ public record Election(
         NodeId leader,
         @Nullable NodeId before,
         @Nullable Duration gap,
-        @Nullable Parting parting) {
+        @Nullable StepDownReason stepDownReason) {
 
     /** The reason why a running leader stepped down. Only that leader knows it. */
-    public enum Parting {
+    public enum StepDownReason {
         HANDED_OVER,
         /** Its process was paused, for example on a frozen or overloaded host. */
         STOOD_STILL

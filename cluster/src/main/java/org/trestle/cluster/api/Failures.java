@@ -17,7 +17,7 @@ public final class Failures {
     }
 
     /** Returns a readable message for the underlying failure. */
-    public static String words(Throwable failure) {
+    public static String describe(Throwable failure) {
         Throwable cause = cause(failure);
         String message = cause.getMessage();
         if (cause

@@ -29,7 +29,7 @@ public interface Membership {
     }
 
     /** A removed node. Members remember only the most recent ones. */
-    record Former(NodeId id, String name, Instant removed) {}
+    record RemovedNode(NodeId id, String name, Instant removed) {}
 
     /** Turns a stand-alone node into the first member of a cluster. Succeeds if that has already been done. */
     CompletionStage<Void> initialize(Consumer<String> progress);
@@ -57,21 +57,22 @@ public interface Membership {
      * stand-alone. Without quorum this requires {@code force}, and the node then applies its whole log, including
      * entries not known to be committed.
      *
-     * @param silence makes this node refuse connections; called after all checks have passed if other members remain,
+     * @param stopServing makes this node refuse connections; called after all checks have passed if other members remain,
      *     because clients of this node would be isolated from them
      */
-    CompletionStage<Void> leave(boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress);
+    CompletionStage<Void> evacuate(
+            boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress);
 
     /** Leaves the cluster, for a node that already refuses connections. */
-    default CompletionStage<Void> leave(boolean force, Consumer<String> progress) {
-        return leave(force, () -> CompletableFuture.completedFuture(null), progress);
+    default CompletionStage<Void> evacuate(boolean force, Consumer<String> progress) {
+        return evacuate(force, () -> CompletableFuture.completedFuture(null), progress);
     }
 
     /** Removes another member, which must be down unless {@code force} is set. Succeeds if it was already removed. */
     CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress);
 
     /** Returns the removed nodes that are still remembered, most recent first. */
-    List<Former> former();
+    List<RemovedNode> removedNodes();
 
     /** Installs a bundle of certificates (PEM) whose holders may join without a token, and be joined. */
     CompletionStage<Void> trust(String bundle);

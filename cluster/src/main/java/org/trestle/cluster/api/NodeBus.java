@@ -16,7 +16,7 @@ import org.trestle.cluster.budget.Priority;
 public interface NodeBus {
 
     /** The result of sending a frame. */
-    enum Verdict {
+    enum SendResult {
         /** The frame is in flight. */
         SENT,
         /**
@@ -37,12 +37,12 @@ public interface NodeBus {
      * @param frame must not be retained
      * @param at when it was sent
      * @param position the log index that this node had applied when it was sent
-     * @param had whether the destination acknowledged it shortly before it was lost, possibly too late to deliver it
+     * @param acknowledged whether the destination acknowledged it shortly before it was lost, possibly too late to deliver it
      */
-    record Returned(NodeId node, ByteBuf frame, Instant at, long position, boolean had) {
+    record ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position, boolean acknowledged) {
 
         /** Creates a returned frame that the destination did not acknowledge. */
-        public Returned(NodeId node, ByteBuf frame, Instant at, long position) {
+        public ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position) {
             this(node, frame, at, position, false);
         }
     }
@@ -51,7 +51,7 @@ public interface NodeBus {
      * Sends {@code frame} to {@code node} and takes ownership of its reference. Must be called on an event loop. All
      * frames from one loop arrive on the same loop of the destination.
      */
-    Verdict send(NodeId node, ByteBuf frame);
+    SendResult send(NodeId node, ByteBuf frame);
 
     /**
      * Returns whether the link to {@code node} and the budget of all links have room for a frame of this size and priority, and records a
@@ -62,25 +62,25 @@ public interface NodeBus {
     }
 
     /** Like {@link #send}, but a frame that cannot be sent now is queued until it is sent or returned. */
-    Verdict sendOrKeep(NodeId node, ByteBuf frame);
+    SendResult sendOrQueue(NodeId node, ByteBuf frame);
 
     /**
-     * Like {@link #sendOrKeep}, but flushes and requests an immediate acknowledgement, after which {@code had} runs on
+     * Like {@link #sendOrQueue}, but flushes and requests an immediate acknowledgement, after which {@code acknowledged} runs on
      * the calling event loop. It does not run for a frame that is refused or returned.
      */
-    Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had);
+    SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged);
 
     /**
      * Holds a frame that cannot be processed until this node serves, and takes ownership of its reference. The frame is
      * returned then, even after a restart. Returns false if the buffer is full.
      */
-    boolean keep(ByteBuf frame);
+    boolean holdUntilServing(ByteBuf frame);
 
     /**
      * Runs {@code task} on the calling event loop as soon as other nodes have acknowledged everything that this loop
      * has sent so far. A returned frame counts once it has been sent again.
      */
-    default void onHad(Runnable task) {
+    default void onAcknowledged(Runnable task) {
         task.run();
     }
 
@@ -88,10 +88,10 @@ public interface NodeBus {
      * Immediately returns the frames that the calling event loop sent to lost nodes, so that its next frames cannot
      * overtake them. Otherwise they are returned shortly afterwards.
      */
-    default void giveBackNow() {}
+    default void returnFramesNow() {}
 
     /** Returns whether a node was just lost and some event loop has not yet received its returned frames. */
-    default boolean owes() {
+    default boolean hasPendingReturns() {
         return false;
     }
 
@@ -116,10 +116,10 @@ public interface NodeBus {
      * Sets the only receiver of late frames, which are read after their sender was declared lost. Frames that were sent
      * to that node have already been returned by then.
      */
-    default void receiveLast(BiConsumer<NodeId, ByteBuf> receiver) {}
+    default void receiveLate(BiConsumer<NodeId, ByteBuf> receiver) {}
 
     /** Runs {@code task} when no more frames can arrive from a lost node, or after one second. */
-    default void whenSilent(NodeId node, Runnable task) {
+    default void whenDrained(NodeId node, Runnable task) {
         task.run();
     }
 
@@ -127,5 +127,5 @@ public interface NodeBus {
      * Sets the handler of returned frames. It is called in send order on the event loop that sent them. Frames are held
      * while there is no handler.
      */
-    void giveBack(@Nullable Consumer<Returned> taker);
+    void onReturned(@Nullable Consumer<ReturnedFrame> handler);
 }

@@ -12,13 +12,13 @@ import java.util.HexFormat;
 public record NodeId(String value) implements Comparable<NodeId> {
 
     public NodeId {
-        if (!hasShape(value)) {
+        if (!isValid(value)) {
             throw new IllegalArgumentException("a node id is 16 hexadecimal digits, not \"" + value + "\"");
         }
     }
 
     /** Avoids a regular expression, because this runs for every member at every log entry. */
-    private static boolean hasShape(String value) {
+    private static boolean isValid(String value) {
         boolean has = value.length() == 16;
         for (int i = 0; has && i < value.length(); i++) {
             char c = value.charAt(i);

@@ -37,7 +37,7 @@ public interface Tables {
      * Runs {@code committing} and batches the changes that it commits, because a log entry costs much more than a
      * change.
      */
-    void together(Runnable committing);
+    void batch(Runnable committing);
 
     @Nullable
     Row get(String table, String key);
@@ -58,8 +58,8 @@ public interface Tables {
      * Returns the size and limit of one share of the replicated state, such as {@link Resource#STATE_ROOMS}. The limit is 0
      * while it is not known.
      */
-    default StateUse.Part use(Resource share) {
-        return new StateUse.Part(share.id(), 0, 0);
+    default StateUsage.Part use(Resource share) {
+        return new StateUsage.Part(share.id(), 0, 0);
     }
 
     /**
@@ -99,7 +99,7 @@ public interface Tables {
      * Runs {@code task} on the apply thread after listeners have been notified of all changes in a batch, so that their
      * consequences can be processed together.
      */
-    Subscription onSettled(Runnable task);
+    Subscription onBatchApplied(Runnable task);
 
     /** Completes when this node has applied everything that was committed anywhere before the call. */
     CompletionStage<Void> barrier();
@@ -108,5 +108,5 @@ public interface Tables {
      * Completes when every reachable member has applied what this node has applied. The wait is bounded, so that a
      * member that has just died does not block the caller.
      */
-    CompletionStage<Void> everywhere();
+    CompletionStage<Void> awaitAppliedEverywhere();
 }

@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
 public final class UnreadableException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
-    private final String why;
+    private final String reason;
     private final boolean newer;
 
-    private UnreadableException(String why, boolean newer, @Nullable Throwable cause) {
-        super("a row or a message " + why, cause);
-        this.why = why;
+    private UnreadableException(String reason, boolean newer, @Nullable Throwable cause) {
+        super("a row or a message " + reason, cause);
+        this.reason = reason;
         this.newer = newer;
     }
 
@@ -30,6 +30,6 @@ public final class UnreadableException extends IllegalArgumentException {
 
     /** Returns the error message for {@code subject}, such as "account alice@example.com". */
     public String about(String subject) {
-        return subject + " " + why;
+        return subject + " " + reason;
     }
 }

@@ -16,12 +16,12 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Receives the frames from one node. Each frame is delivered once and in order, whichever connection it arrives on.
- * Acknowledgements are batched and sent every {@link #PAUSE}, after a large amount of data, or immediately for an
- * urgent frame. Slightly later the sender is told that the frames were {@linkplain Tag#PASSED passed on}. Thread-safe.
+ * Acknowledgements are batched and sent every {@link #ACK_INTERVAL}, after a large amount of data, or immediately for an
+ * urgent frame. Slightly later the sender is told that the frames were {@linkplain FrameHeader#PASSED passed on}. Thread-safe.
  */
 final class IncomingFrames {
-    static final Duration PAUSE = Duration.ofMillis(50);
-    private static final int MUCH = 256 << 10;
+    static final Duration ACK_INTERVAL = Duration.ofMillis(50);
+    private static final int ACK_THRESHOLD_BYTES = 256 << 10;
 
     /** The frames from one event loop of the sender, within one epoch of each node. */
     private static final class Lane {
@@ -33,13 +33,13 @@ final class IncomingFrames {
          */
         final AtomicBoolean busy = new AtomicBoolean();
 
-        volatile long taken;
+        volatile long accepted;
         volatile long passed;
         volatile boolean missing;
         /** Whether an acknowledgement is due although no new frame was accepted. */
-        volatile boolean asked;
+        volatile boolean ackDue;
 
-        long said;
+        long lastAcknowledged;
         int bytes;
 
         Lane(long sender, long receiver) {
@@ -51,64 +51,64 @@ final class IncomingFrames {
     private final NodeId from;
     private final Timers timers;
     private final Consumer<ByteBuf> answer;
-    private final Consumer<Runnable> onAllHad;
+    private final Consumer<Runnable> onAllAcknowledged;
     private final Map<Integer, Lane> lanes = new ConcurrentHashMap<>();
     private final AtomicBoolean due = new AtomicBoolean();
     private final AtomicBoolean passing = new AtomicBoolean();
-    private final AtomicInteger speakers = new AtomicInteger();
+    private final AtomicInteger ackRequests = new AtomicInteger();
 
     /**
      * @param answer sends an acknowledgement to the sender and takes ownership of the buffer
-     * @param onAllHad runs its argument once other nodes have acknowledged everything that this node has sent
+     * @param onAllAcknowledged runs its argument once other nodes have acknowledged everything that this node has sent
      */
-    IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllHad) {
+    IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllAcknowledged) {
         this.from = from;
         this.timers = timers;
         this.answer = answer;
-        this.onAllHad = onAllHad;
+        this.onAllAcknowledged = onAllAcknowledged;
     }
 
     /**
-     * Passes the frame to {@code taker} if it is next in sequence. Returns false for a duplicate or if an earlier frame
+     * Passes the frame to {@code handler} if it is next in sequence. Returns false for a duplicate or if an earlier frame
      * is missing.
      */
-    boolean take(Tag tag, ByteBuf frame, BiConsumer<NodeId, ByteBuf> taker) {
+    boolean receive(FrameHeader tag, ByteBuf frame, BiConsumer<NodeId, ByteBuf> handler) {
         Lane lane = lane(tag);
         if (lane.sender != tag.sender() || lane.receiver != tag.receiver()) {
             return false;
         }
         if (!lane.busy.compareAndSet(false, true)) {
             lane.missing = true;
-            soon();
+            scheduleAck();
             return false;
         }
-        boolean much = false;
-        boolean next = tag.number() == lane.taken + 1;
+        boolean overThreshold = false;
+        boolean next = tag.number() == lane.accepted + 1;
         try {
             if (next) {
                 int length = frame.readableBytes();
-                lane.taken = tag.number();
+                lane.accepted = tag.number();
                 lane.missing = false;
-                much = lane.bytes + length >= MUCH;
-                lane.bytes = much ? 0 : lane.bytes + length;
-                taker.accept(from, frame);
+                overThreshold = lane.bytes + length >= ACK_THRESHOLD_BYTES;
+                lane.bytes = overThreshold ? 0 : lane.bytes + length;
+                handler.accept(from, frame);
             } else {
-                lane.asked = true;
-                if (tag.number() > lane.taken) {
+                lane.ackDue = true;
+                if (tag.number() > lane.accepted) {
                     lane.missing = true;
                 }
             }
         } finally {
             lane.busy.set(false);
         }
-        if (much || tag.urgent()) {
+        if (overThreshold || tag.urgent()) {
             acknowledge();
         }
-        soon();
+        scheduleAck();
         return next;
     }
 
-    private Lane lane(Tag tag) {
+    private Lane lane(FrameHeader tag) {
         Lane known = lanes.get(tag.lane());
         if (known != null && known.sender == tag.sender() && known.receiver == tag.receiver()) {
             return known;
@@ -123,9 +123,9 @@ final class IncomingFrames {
                         : new Lane(tag.sender(), tag.receiver()));
     }
 
-    private void soon() {
+    private void scheduleAck() {
         if (!due.get() && due.compareAndSet(false, true)) {
-            timers.after(PAUSE, () -> {
+            timers.after(ACK_INTERVAL, () -> {
                 due.set(false);
                 acknowledge();
                 passOn();
@@ -138,59 +138,60 @@ final class IncomingFrames {
      * acknowledged.
      */
     private void passOn() {
-        Map<Lane, Long> taken = new HashMap<>();
+        Map<Lane, Long> accepted = new HashMap<>();
         for (Lane lane : lanes.values()) {
-            if (lane.taken > lane.passed) {
-                taken.put(lane, lane.taken);
+            if (lane.accepted > lane.passed) {
+                accepted.put(lane, lane.accepted);
             }
         }
-        if (!taken.isEmpty() && passing.compareAndSet(false, true)) {
-            timers.after(PAUSE, () -> onAllHad.accept(() -> passed(taken)));
+        if (!accepted.isEmpty() && passing.compareAndSet(false, true)) {
+            timers.after(ACK_INTERVAL, () -> onAllAcknowledged.accept(() -> passed(accepted)));
         }
     }
 
-    private void passed(Map<Lane, Long> taken) {
-        taken.forEach((lane, count) -> {
+    private void passed(Map<Lane, Long> accepted) {
+        accepted.forEach((lane, count) -> {
             lane.passed = count;
-            lane.asked = true;
+            lane.ackDue = true;
         });
         passing.set(false);
-        soon();
+        scheduleAck();
     }
 
     /** Only one thread sends acknowledgements at a time. It also does the work of threads that arrive meanwhile. */
     private void acknowledge() {
-        if (speakers.getAndIncrement() > 0) {
+        if (ackRequests.getAndIncrement() > 0) {
             return;
         }
-        for (int served = 1; served > 0; served = speakers.addAndGet(-served)) {
-            ByteBuf words = words();
-            if (words != null) {
-                answer.accept(words);
+        for (int served = 1; served > 0; served = ackRequests.addAndGet(-served)) {
+            ByteBuf acks = acks();
+            if (acks != null) {
+                answer.accept(acks);
             }
         }
     }
 
     /** Builds the acknowledgement for all lanes that have something to report, or returns null if none has. */
-    private @Nullable ByteBuf words() {
-        ByteBuf words = null;
+    private @Nullable ByteBuf acks() {
+        ByteBuf acks = null;
         for (Map.Entry<Integer, Lane> entry : lanes.entrySet()) {
             Lane lane = entry.getValue();
-            long taken = lane.taken;
-            if (taken == lane.said && !lane.asked && !lane.missing) {
+            long accepted = lane.accepted;
+            if (accepted == lane.lastAcknowledged && !lane.ackDue && !lane.missing) {
                 continue;
             }
-            words = words == null ? ByteBufAllocator.DEFAULT.buffer(4 * Tag.LENGTH) : words;
+            acks = acks == null ? ByteBufAllocator.DEFAULT.buffer(4 * FrameHeader.LENGTH) : acks;
             boolean missing = lane.missing;
-            boolean asked = lane.asked;
+            boolean ackDue = lane.ackDue;
             lane.missing = false;
-            lane.asked = false;
-            lane.said = taken;
-            new Tag(lane.sender, lane.receiver, entry.getKey(), taken, missing).write(words);
-            if (asked) {
-                new Tag(lane.sender, lane.receiver, entry.getKey() | Tag.PASSED, lane.passed, false).write(words);
+            lane.ackDue = false;
+            lane.lastAcknowledged = accepted;
+            new FrameHeader(lane.sender, lane.receiver, entry.getKey(), accepted, missing).write(acks);
+            if (ackDue) {
+                new FrameHeader(lane.sender, lane.receiver, entry.getKey() | FrameHeader.PASSED, lane.passed, false)
+                        .write(acks);
             }
         }
-        return words;
+        return acks;
     }
 }

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.NodeBus.Verdict;
+import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
@@ -18,38 +18,38 @@ import org.trestle.cluster.budget.Priority;
  * loop.
  */
 final class LoopSender {
-    private static final Duration LOOK = IncomingFrames.PAUSE;
+    private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
 
     /** Up to this size, copying a frame is cheaper than a composite buffer. */
-    private static final int COPIED = 4 << 10;
+    private static final int MAX_COPIED_BYTES = 4 << 10;
 
     private final TransportBus bus;
     private final EventExecutor loop;
     private final int lane;
-    private final Tag nowhere;
-    private final Map<NodeId, Outgoing> links = new HashMap<>();
+    private final FrameHeader nowhere;
+    private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
     /**
      * Frames that could not be sent, or that were sent in an ended epoch of either node. They are returned once this
      * node serves.
      */
-    private List<Outgoing.Sent> back = new ArrayList<>();
+    private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
 
-    private long backBytes;
-    private Runnable givenBack = () -> {};
-    private boolean looking;
+    private long toReturnBytes;
+    private Runnable afterReturn = () -> {};
+    private boolean checkScheduled;
     private final List<Awaited> awaited = new ArrayList<>();
 
     /**
      * A task that runs when each link has acknowledged its sequence number. {@code again} means that returned frames
      * were still waiting to be resent.
      */
-    private record Awaited(Map<Outgoing, Long> numbers, boolean again, Runnable task) {}
+    private record Awaited(Map<OutgoingFrames, Long> numbers, boolean again, Runnable task) {}
 
     LoopSender(TransportBus bus, EventExecutor loop, int lane) {
         this.bus = bus;
         this.loop = loop;
         this.lane = lane;
-        this.nowhere = new Tag(0, 0, lane, 0, false);
+        this.nowhere = new FrameHeader(0, 0, lane, 0, false);
     }
 
     EventExecutor loop() {
@@ -58,61 +58,63 @@ final class LoopSender {
 
     /**
      * Sends {@code frame} and takes ownership of it. With {@code keep}, it is queued if it cannot be sent now. A
-     * non-null {@code had} makes it urgent.
+     * non-null {@code onAck} makes it urgent.
      */
-    Verdict send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable had) {
+    SendResult send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable onAck) {
         long epoch = bus.epoch();
-        Outgoing link = link(node, epoch);
+        OutgoingFrames link = link(node, epoch);
         if (link == null) {
-            return keep ? giveBackLater(sent(node, frame, nowhere)) : refuse(frame);
+            return keep ? returnLater(sent(node, frame, nowhere)) : refuse(frame);
         }
         if (!link.fits(frame.readableBytes(), Priority.RESERVED)) {
             return refuse(frame);
         }
-        Outgoing.Sent sent = sent(node, frame, new Tag(epoch, link.receiver(), lane, link.next(), had != null));
+        OutgoingFrames.Sent sent =
+                sent(node, frame, new FrameHeader(epoch, link.receiver(), lane, link.next(), onAck != null));
         if (!link.send(sent, keep)) {
             return refuse(sent.frame());
         }
-        if (had != null) {
-            link.onLastHad(had);
+        if (onAck != null) {
+            link.onLastAcknowledged(onAck);
         }
-        lookLater();
+        scheduleCheck();
         // The queue of a disconnected link is bounded and soon returned, so it must not apply backpressure to other
         // stanzas.
-        return link.isWaiting() || bus.isWritable(node) ? Verdict.SENT : Verdict.CONGESTED;
+        return link.isWaiting() || bus.isWritable(node) ? SendResult.SENT : SendResult.CONGESTED;
     }
 
     /** Takes ownership of {@code frame} without sending it. It is returned when this node serves. */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
-        Outgoing.Sent sent = new Outgoing.Sent(node, tagged(frame, nowhere), at, position);
-        return giveBackLater(sent) == Verdict.SENT;
+        OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, nowhere), at, position);
+        return returnLater(sent) == SendResult.SENT;
     }
 
     boolean admits(NodeId node, int bytes, Priority priority) {
-        Outgoing link = links.get(node);
+        OutgoingFrames link = links.get(node);
         return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
     }
 
     /** Runs {@code task} once the frames that are held now have been returned. */
-    void onGivenBack(Runnable task) {
-        givenBack = task;
+    void onReturned(Runnable task) {
+        afterReturn = task;
     }
 
-    private static Verdict refuse(ByteBuf frame) {
+    private static SendResult refuse(ByteBuf frame) {
         frame.release();
-        return Verdict.UNREACHABLE;
+        return SendResult.UNREACHABLE;
     }
 
-    private Outgoing.Sent sent(NodeId node, ByteBuf frame, Tag tag) {
-        return new Outgoing.Sent(node, tagged(frame, tag), bus.nanos(), bus.position());
+    private OutgoingFrames.Sent sent(NodeId node, ByteBuf frame, FrameHeader tag) {
+        return new OutgoingFrames.Sent(node, tagged(frame, tag), bus.nanos(), bus.position());
     }
 
-    private static ByteBuf tagged(ByteBuf frame, Tag tag) {
+    private static ByteBuf tagged(ByteBuf frame, FrameHeader tag) {
         int length = frame.readableBytes();
-        ByteBuf head = frame.alloc().buffer(length <= COPIED ? Tag.LENGTH + length : Tag.LENGTH);
+        ByteBuf head =
+                frame.alloc().buffer(length <= MAX_COPIED_BYTES ? FrameHeader.LENGTH + length : FrameHeader.LENGTH);
         tag.write(head);
-        if (length > COPIED) {
-            if (frame.capacity() > frame.writerIndex() + COPIED) {
+        if (length > MAX_COPIED_BYTES) {
+            if (frame.capacity() > frame.writerIndex() + MAX_COPIED_BYTES) {
                 frame.capacity(frame.writerIndex()); // The budget counts the readable bytes.
             }
             return Unpooled.wrappedBuffer(head, frame);
@@ -123,79 +125,80 @@ final class LoopSender {
     }
 
     /** Returns the link to a node for the current epochs of both nodes, or null if either is not up. */
-    private @Nullable Outgoing link(NodeId node, long epoch) {
-        Outgoing known = links.get(node);
+    private @Nullable OutgoingFrames link(NodeId node, long epoch) {
+        OutgoingFrames known = links.get(node);
         long receiver = bus.epochOf(node);
         if (known != null && known.sender() == epoch && known.receiver() == receiver) {
             return known;
         }
         if (known != null) {
             links.remove(node);
-            takeBack(known);
+            reclaim(known);
         }
         if (epoch == 0 || bus.isOver(node, receiver)) {
             return null;
         }
-        Outgoing fresh = new Outgoing(node, epoch, receiver, bus.budget(), frame -> bus.tell(node, frame));
+        OutgoingFrames fresh = new OutgoingFrames(node, epoch, receiver, bus.budget(), frame -> bus.tell(node, frame));
         links.put(node, fresh);
         return fresh;
     }
 
-    private Verdict giveBackLater(Outgoing.Sent sent) {
-        if (backBytes > Outgoing.MOST || !bus.budget().admits(sent.frame().readableBytes(), Priority.RESERVED)) {
+    private SendResult returnLater(OutgoingFrames.Sent sent) {
+        if (toReturnBytes > OutgoingFrames.MAX_UNACKNOWLEDGED_BYTES
+                || !bus.budget().admits(sent.frame().readableBytes(), Priority.RESERVED)) {
             return refuse(sent.frame());
         }
         bus.budget().acquire(sent.frame());
-        backBytes += sent.frame().readableBytes();
-        back.add(sent);
-        lookLater();
-        return Verdict.SENT;
+        toReturnBytes += sent.frame().readableBytes();
+        toReturn.add(sent);
+        scheduleCheck();
+        return SendResult.SENT;
     }
 
-    private void takeBack(Outgoing link) {
-        for (Outgoing.Sent sent : link.drain()) {
-            backBytes += sent.frame().readableBytes();
-            back.add(sent);
+    private void reclaim(OutgoingFrames link) {
+        for (OutgoingFrames.Sent sent : link.drain()) {
+            toReturnBytes += sent.frame().readableBytes();
+            toReturn.add(sent);
         }
-        lookLater();
+        scheduleCheck();
     }
 
     /** Handles an acknowledgement from the node. */
-    void acknowledged(NodeId node, Tag word) {
-        Outgoing link = links.get(node);
-        if (link == null || link.sender() != word.sender() || link.receiver() != word.receiver()) {
+    void acknowledged(NodeId node, FrameHeader ack) {
+        OutgoingFrames link = links.get(node);
+        if (link == null || link.sender() != ack.sender() || link.receiver() != ack.receiver()) {
             return;
         }
-        if ((word.lane() & Tag.PASSED) != 0) {
-            link.passed(word.number());
+        if ((ack.lane() & FrameHeader.PASSED) != 0) {
+            link.passed(ack.number());
         } else {
-            link.acknowledge(word.number(), word.urgent());
-            seeAwaited();
+            link.acknowledge(ack.number(), ack.urgent());
+            checkAwaited();
         }
     }
 
-    void onHad(Runnable task) {
-        Map<Outgoing, Long> numbers = new HashMap<>();
+    void onAcknowledged(Runnable task) {
+        Map<OutgoingFrames, Long> numbers = new HashMap<>();
         links.values().stream().filter(link -> !link.isEmpty()).forEach(link -> numbers.put(link, link.next() - 1));
-        if (numbers.isEmpty() && back.isEmpty()) {
+        if (numbers.isEmpty() && toReturn.isEmpty()) {
             task.run();
         } else {
-            awaited.add(new Awaited(numbers, !back.isEmpty(), task));
-            lookLater();
+            awaited.add(new Awaited(numbers, !toReturn.isEmpty(), task));
+            scheduleCheck();
         }
     }
 
-    private void seeAwaited() {
+    private void checkAwaited() {
         if (awaited.isEmpty()) {
             return;
         }
         List<Awaited> now = List.copyOf(awaited);
         awaited.clear();
         for (Awaited each : now) {
-            Map<Outgoing, Long> numbers = each.numbers;
+            Map<OutgoingFrames, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
             if (each.again || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onHad(each.task); // the returned frames have been resent, so wait for those
+                onAcknowledged(each.task); // the returned frames have been resent, so wait for those
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -204,65 +207,65 @@ final class LoopSender {
         }
     }
 
-    private void lookLater() {
-        if (!looking) {
-            looking = true;
+    private void scheduleCheck() {
+        if (!checkScheduled) {
+            checkScheduled = true;
             bus.after(
-                    LOOK,
+                    CHECK_INTERVAL,
                     () -> loop.execute(() -> {
-                        looking = false;
-                        look();
+                        checkScheduled = false;
+                        check();
                     }));
         }
     }
 
     /** Checks the unacknowledged frames: retransmits them, or returns them if the epoch of either node has ended. */
-    void look() {
-        takeBackOver();
+    void check() {
+        reclaimEndedLinks();
         boolean waits = false;
-        for (Outgoing link : links.values()) {
-            link.look(bus.isWritable(link.node()), bus.nanos());
-            waits |= !link.isForgotten();
+        for (OutgoingFrames link : links.values()) {
+            link.check(bus.isWritable(link.node()), bus.nanos());
+            waits |= !link.retainsNothing();
         }
-        giveBack();
-        seeAwaited();
-        if (waits || !back.isEmpty() || !awaited.isEmpty()) {
-            lookLater();
+        returnFrames();
+        checkAwaited();
+        if (waits || !toReturn.isEmpty() || !awaited.isEmpty()) {
+            scheduleCheck();
         }
     }
 
-    private void takeBackOver() {
-        for (Outgoing link : List.copyOf(links.values())) {
+    private void reclaimEndedLinks() {
+        for (OutgoingFrames link : List.copyOf(links.values())) {
             if (link.sender() != bus.epoch() || bus.isOver(link.node(), link.receiver())) {
                 links.remove(link.node());
-                takeBack(link);
+                reclaim(link);
             }
         }
     }
 
     /** Immediately returns the frames that were sent to lost nodes. */
-    void giveBackNow() {
-        takeBackOver();
-        giveBack();
+    void returnFramesNow() {
+        reclaimEndedLinks();
+        returnFrames();
     }
 
-    private void giveBack() {
-        if (bus.epoch() != 0 && !back.isEmpty() && bus.hasTaker()) {
-            List<Outgoing.Sent> now = back;
-            back = new ArrayList<>();
-            backBytes = 0;
-            now.forEach(this::giveBack); // frames that are resent here may be returned again in the next round
-            givenBack.run();
-            givenBack = () -> {};
+    private void returnFrames() {
+        if (bus.epoch() != 0 && !toReturn.isEmpty() && bus.hasReturnHandler()) {
+            List<OutgoingFrames.Sent> now = toReturn;
+            toReturn = new ArrayList<>();
+            toReturnBytes = 0;
+            now.forEach(this::returnFrames); // frames that are resent here may be returned again in the next round
+            afterReturn.run();
+            afterReturn = () -> {};
         }
     }
 
-    private void giveBack(Outgoing.Sent sent) {
+    private void returnFrames(OutgoingFrames.Sent sent) {
         ByteBuf frame = sent.frame();
         bus.budget().release(frame);
-        frame.skipBytes(Tag.LENGTH);
+        frame.skipBytes(FrameHeader.LENGTH);
         try {
-            bus.giveBack(sent);
+            bus.onReturned(sent);
         } finally {
             frame.release();
         }
@@ -270,24 +273,25 @@ final class LoopSender {
 
     /** Returns whether all sent frames are acknowledged, or this node is fenced and cannot send anyway. */
     boolean isSettled() {
-        return bus.epoch() == 0 || (back.isEmpty() && links.values().stream().allMatch(Outgoing::isEmpty));
+        return bus.epoch() == 0
+                || (toReturn.isEmpty() && links.values().stream().allMatch(OutgoingFrames::isEmpty));
     }
 
     /** Closes the sender and returns all unacknowledged frames. */
-    List<Outgoing.Sent> close() {
-        links.values().forEach(this::takeBack);
+    List<OutgoingFrames.Sent> close() {
+        links.values().forEach(this::reclaim);
         links.clear();
-        List<Outgoing.Sent> all = new ArrayList<>();
-        for (Outgoing.Sent sent : back) {
+        List<OutgoingFrames.Sent> all = new ArrayList<>();
+        for (OutgoingFrames.Sent sent : toReturn) {
             bus.budget().release(sent.frame());
-            if (sent.had()) {
+            if (sent.acked()) {
                 sent.frame().release();
             } else {
                 all.add(sent);
             }
         }
-        back = new ArrayList<>();
-        looking = true;
+        toReturn = new ArrayList<>();
+        checkScheduled = true;
         return all;
     }
 }

@@ -33,26 +33,26 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a {@link Tag}
+ * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a {@link FrameHeader}
  * and is valid only in the epochs of sender and receiver for which it was sent. A node that was declared lost therefore
  * can neither send nor receive frames that have been returned to their senders.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);
     private static final String SUBJECT = "bus";
-    private static final String TAKEN = "bus-taken";
-    private static final Duration LOOK = Duration.ofMillis(5);
+    private static final String ACK_SUBJECT = "bus-taken";
+    private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(5);
     /**
      * Number of checks whether a lost node's connections have drained. They take one second, or longer on a paused
      * host, which does not read its input either.
      */
-    private static final int LOOKS = 200;
+    private static final int MAX_DRAIN_CHECKS = 200;
 
     /**
      * Number of checks for a node that has already been silent for that second. Its connections stay open but carry
      * nothing.
      */
-    private static final int FEW_LOOKS = 20;
+    private static final int MIN_DRAIN_CHECKS = 20;
 
     private static final int DIRECT_MEMORY_PERCENT = 12;
 
@@ -72,12 +72,12 @@ public final class TransportBus implements NodeBus {
     private final Map<Integer, LoopSender> lanes = new ConcurrentHashMap<>();
     private final AtomicInteger loops = new AtomicInteger();
     /** The number of event loops that have not checked their frames since an epoch ended. */
-    private final AtomicInteger owing = new AtomicInteger();
+    private final AtomicInteger pendingChecks = new AtomicInteger();
 
     private final Map<NodeId, IncomingFrames> incoming = new ConcurrentHashMap<>();
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> receiver;
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> last;
-    private volatile @Nullable Consumer<Returned> taker;
+    private volatile @Nullable Consumer<ReturnedFrame> returnHandler;
 
     /**
      * @param epoch this node's epoch while it serves, or 0 while it must not send
@@ -114,12 +114,12 @@ public final class TransportBus implements NodeBus {
         stale = metrics.counter("cluster.bus.stale");
         repeated = metrics.counter("cluster.bus.repeated");
         returned = metrics.counter("cluster.bus.returned");
-        transport.onTold(SUBJECT, this::told);
-        transport.onTold(TAKEN, this::taken);
+        transport.onMessage(SUBJECT, this::onFrame);
+        transport.onMessage(ACK_SUBJECT, this::onAcks);
     }
 
     @Override
-    public Verdict send(NodeId node, ByteBuf frame) {
+    public SendResult send(NodeId node, ByteBuf frame) {
         return send(node, frame, false);
     }
 
@@ -134,32 +134,32 @@ public final class TransportBus implements NodeBus {
     }
 
     @Override
-    public Verdict sendOrKeep(NodeId node, ByteBuf frame) {
+    public SendResult sendOrQueue(NodeId node, ByteBuf frame) {
         return send(node, frame, true);
     }
 
     @Override
-    public Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
-        Verdict verdict = counted(sender().send(node, frame, true, had));
+    public SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable onAck) {
+        SendResult verdict = counted(sender().send(node, frame, true, onAck));
         transport.flush(node);
         return verdict;
     }
 
-    private Verdict send(NodeId node, ByteBuf frame, boolean keep) {
+    private SendResult send(NodeId node, ByteBuf frame, boolean keep) {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
             return counted(sender.send(node, frame, keep, null));
         }
         if (!keep && (epoch() == 0 || !transport.writable(node))) {
             frame.release();
-            return counted(Verdict.UNREACHABLE);
+            return counted(SendResult.UNREACHABLE);
         }
         sender.loop().execute(() -> counted(sender.send(node, frame, true, null)));
-        return Verdict.SENT;
+        return SendResult.SENT;
     }
 
     @Override
-    public boolean keep(ByteBuf frame) {
+    public boolean holdUntilServing(ByteBuf frame) {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
             return sender.keep(transport.self(), frame, nanos(), position());
@@ -169,42 +169,42 @@ public final class TransportBus implements NodeBus {
     }
 
     @Override
-    public void onHad(Runnable task) {
+    public void onAcknowledged(Runnable task) {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
-            sender.onHad(task);
+            sender.onAcknowledged(task);
         } else {
-            sender.loop().execute(() -> sender.onHad(task));
+            sender.loop().execute(() -> sender.onAcknowledged(task));
         }
     }
 
     /**
-     * Like {@link #onHad}, but for all event loops and including the output caused by the frames received so far. That
+     * Like {@link #onAcknowledged}, but for all event loops and including the output caused by the frames received so far. That
      * takes two passes, because a frame moves to its recipient's loop, which sends at the end of its iteration.
      */
-    private void onAllHad(Runnable task) {
+    private void onAllAcknowledged(Runnable task) {
         onAll(
                 (sender, done) -> done.run(),
-                () -> onAll((sender, done) -> sender.loop().execute(() -> sender.onHad(done)), task));
+                () -> onAll((sender, done) -> sender.loop().execute(() -> sender.onAcknowledged(done)), task));
     }
 
     private void onAll(BiConsumer<LoopSender, Runnable> work, Runnable task) {
         List<LoopSender> all = List.copyOf(lanes.values());
         AtomicInteger left = new AtomicInteger(all.size() + 1);
-        Runnable had = () -> {
+        Runnable onAck = () -> {
             if (left.decrementAndGet() == 0) {
                 task.run();
             }
         };
-        all.forEach(sender -> sender.loop().execute(() -> work.accept(sender, had)));
-        had.run();
+        all.forEach(sender -> sender.loop().execute(() -> work.accept(sender, onAck)));
+        onAck.run();
     }
 
     @Override
-    public void giveBackNow() {
+    public void returnFramesNow() {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
-            sender.giveBackNow();
+            sender.returnFramesNow();
         }
     }
 
@@ -218,8 +218,8 @@ public final class TransportBus implements NodeBus {
         return transport.loop();
     }
 
-    private Verdict counted(Verdict verdict) {
-        (verdict == Verdict.UNREACHABLE ? unreachable : sent).increment();
+    private SendResult counted(SendResult verdict) {
+        (verdict == SendResult.UNREACHABLE ? unreachable : sent).increment();
         return verdict;
     }
 
@@ -247,63 +247,64 @@ public final class TransportBus implements NodeBus {
     }
 
     @Override
-    public void receiveLast(BiConsumer<NodeId, ByteBuf> to) {
+    public void receiveLate(BiConsumer<NodeId, ByteBuf> to) {
         last = to;
     }
 
     @Override
-    public void whenSilent(NodeId node, Runnable task) {
-        awaitSilence(node, LOOKS, task);
+    public void whenDrained(NodeId node, Runnable task) {
+        awaitSilence(node, MAX_DRAIN_CHECKS, task);
     }
 
-    private void awaitSilence(NodeId node, int looks, Runnable task) {
-        boolean isCutOff = LOOKS - looks >= FEW_LOOKS && nanos() - transport.lastHeard(node) > LOOKS * LOOK.toNanos();
-        if (!transport.hears(node) || isCutOff || looks == 0) {
+    private void awaitSilence(NodeId node, int checks, Runnable task) {
+        boolean isCutOff = MAX_DRAIN_CHECKS - checks >= MIN_DRAIN_CHECKS
+                && nanos() - transport.lastHeard(node) > MAX_DRAIN_CHECKS * DRAIN_CHECK_INTERVAL.toNanos();
+        if (!transport.hasInboundLink(node) || isCutOff || checks == 0) {
             task.run();
         } else {
-            after(LOOK, () -> awaitSilence(node, looks - 1, task));
+            after(DRAIN_CHECK_INTERVAL, () -> awaitSilence(node, checks - 1, task));
         }
     }
 
     @Override
-    public void giveBack(@Nullable Consumer<Returned> to) {
-        taker = to;
+    public void onReturned(@Nullable Consumer<ReturnedFrame> to) {
+        returnHandler = to;
     }
 
     /** Called when a node's epoch begins or ends, to return its frames now instead of at the next periodic check. */
-    public void look() {
+    public void checkEpochs() {
         for (LoopSender sender : lanes.values()) {
-            owing.incrementAndGet();
+            pendingChecks.incrementAndGet();
             sender.loop().execute(() -> {
                 try {
-                    sender.look();
+                    sender.check();
                 } finally {
-                    owing.decrementAndGet();
+                    pendingChecks.decrementAndGet();
                 }
             });
         }
     }
 
     @Override
-    public boolean owes() {
-        return owing.get() > 0;
+    public boolean hasPendingReturns() {
+        return pendingChecks.get() > 0;
     }
 
-    private void told(NodeId from, ByteBuf frame) {
+    private void onFrame(NodeId from, ByteBuf frame) {
         BiConsumer<NodeId, ByteBuf> to = receiver;
-        if (to == null || frame.readableBytes() < Tag.LENGTH) {
+        if (to == null || frame.readableBytes() < FrameHeader.LENGTH) {
             stale.increment();
             return;
         }
-        Tag tag = Tag.read(frame);
+        FrameHeader tag = FrameHeader.read(frame);
         BiConsumer<NodeId, ByteBuf> toLast = last;
         if (tag.receiver() != epoch()) {
             stale.increment();
         } else if (members.ended(from, tag.sender())) {
-            if (toLast == null || !incoming(from).take(tag, frame, toLast)) {
+            if (toLast == null || !incoming(from).receive(tag, frame, toLast)) {
                 stale.increment();
             }
-        } else if (incoming(from).take(tag, frame, to)) {
+        } else if (incoming(from).receive(tag, frame, to)) {
             received.increment();
         } else {
             repeated.increment();
@@ -317,15 +318,18 @@ public final class TransportBus implements NodeBus {
                 : incoming.computeIfAbsent(
                         from,
                         node -> new IncomingFrames(
-                                node, timers, words -> transport.tell(node, TAKEN, words), this::onAllHad));
+                                node,
+                                timers,
+                                acks -> transport.send(node, ACK_SUBJECT, acks),
+                                this::onAllAcknowledged));
     }
 
-    private void taken(NodeId from, ByteBuf words) {
-        while (words.readableBytes() >= Tag.LENGTH) {
-            Tag word = Tag.read(words);
-            LoopSender sender = lanes.get(word.lane() & ~Tag.PASSED);
+    private void onAcks(NodeId from, ByteBuf acks) {
+        while (acks.readableBytes() >= FrameHeader.LENGTH) {
+            FrameHeader ack = FrameHeader.read(acks);
+            LoopSender sender = lanes.get(ack.lane() & ~FrameHeader.PASSED);
             if (sender != null) {
-                sender.loop().execute(() -> sender.acknowledged(from, word));
+                sender.loop().execute(() -> sender.acknowledged(from, ack));
             }
         }
     }
@@ -347,11 +351,11 @@ public final class TransportBus implements NodeBus {
     }
 
     boolean tell(NodeId node, ByteBuf frame) {
-        return transport.tell(node, SUBJECT, frame);
+        return transport.send(node, SUBJECT, frame);
     }
 
-    boolean hasTaker() {
-        return taker != null;
+    boolean hasReturnHandler() {
+        return returnHandler != null;
     }
 
     long nanos() {
@@ -366,25 +370,25 @@ public final class TransportBus implements NodeBus {
         timers.after(delay, task);
     }
 
-    void giveBack(Outgoing.Sent sent) {
-        Consumer<Returned> to = taker;
+    void onReturned(OutgoingFrames.Sent sent) {
+        Consumer<ReturnedFrame> to = returnHandler;
         returned.increment();
         if (to == null) {
             return;
         }
         try {
-            to.accept(new Returned(sent.node(), sent.frame(), at(sent), sent.position(), sent.had()));
+            to.accept(new ReturnedFrame(sent.node(), sent.frame(), at(sent), sent.position(), sent.acked()));
         } catch (RuntimeException failed) {
             LOG.error("node={} the handler of a returned frame failed", sent.node(), failed);
         }
     }
 
     /**
-     * Completes when other nodes have acknowledged all sent frames, or after {@code patience}. This prevents a graceful
+     * Completes when other nodes have acknowledged all sent frames, or after {@code timeout}. This prevents a graceful
      * shutdown from losing stanzas that the node has accepted.
      */
-    public CompletionStage<Void> settled(Duration patience) {
-        long end = nanos() + patience.toNanos();
+    public CompletionStage<Void> settled(Duration timeout) {
+        long end = nanos() + timeout.toNanos();
         return CompletableFuture.allOf(lanes.values().stream()
                 .map(sender -> {
                     CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -399,7 +403,7 @@ public final class TransportBus implements NodeBus {
             if (sender.isSettled() || nanos() - end >= 0) {
                 settled.complete(null);
             } else {
-                after(IncomingFrames.PAUSE, () -> awaitSettled(sender, end, settled));
+                after(IncomingFrames.ACK_INTERVAL, () -> awaitSettled(sender, end, settled));
             }
         });
     }
@@ -409,15 +413,15 @@ public final class TransportBus implements NodeBus {
      *
      * @param files a serial executor
      */
-    public void resume(HeldFrames held, Executor files) {
+    public void resume(HeldFrameStore held, Executor files) {
         files.execute(() -> {
-            List<HeldFrames.Held> frames = held.read();
+            List<HeldFrameStore.Held> frames = held.read();
             if (!frames.isEmpty()) {
                 LoopSender sender = sender();
                 sender.loop().execute(() -> {
                     frames.forEach(each -> sender.keep(
                             each.node(), Unpooled.wrappedBuffer(each.frame()), nanos(each.at()), each.position()));
-                    sender.onGivenBack(() -> files.execute(held::forget));
+                    sender.onReturned(() -> files.execute(held::forget));
                 });
             }
         });
@@ -428,30 +432,30 @@ public final class TransportBus implements NodeBus {
     }
 
     /** Stops sending and returning frames, and saves the unacknowledged ones in {@code held} using {@code files}. */
-    public CompletionStage<Void> close(HeldFrames held, Executor files) {
-        taker = null;
-        Queue<HeldFrames.Held> left = new ConcurrentLinkedQueue<>();
+    public CompletionStage<Void> close(HeldFrameStore held, Executor files) {
+        returnHandler = null;
+        Queue<HeldFrameStore.Held> left = new ConcurrentLinkedQueue<>();
         return CompletableFuture.allOf(lanes.values().stream()
                         .map(sender -> CompletableFuture.runAsync(
                                 () -> sender.close().forEach(sent -> left.add(held(sent))), sender.loop()))
                         .toArray(CompletableFuture[]::new))
                 .thenRunAsync(
                         () -> held.write(left.stream()
-                                .sorted(Comparator.comparing(HeldFrames.Held::at))
+                                .sorted(Comparator.comparing(HeldFrameStore.Held::at))
                                 .toList()),
                         files);
     }
 
-    private HeldFrames.Held held(Outgoing.Sent sent) {
-        ByteBuf frame = sent.frame().skipBytes(Tag.LENGTH);
+    private HeldFrameStore.Held held(OutgoingFrames.Sent sent) {
+        ByteBuf frame = sent.frame().skipBytes(FrameHeader.LENGTH);
         try {
-            return new HeldFrames.Held(sent.node(), ByteBufUtil.getBytes(frame), at(sent), sent.position());
+            return new HeldFrameStore.Held(sent.node(), ByteBufUtil.getBytes(frame), at(sent), sent.position());
         } finally {
             frame.release();
         }
     }
 
-    private Instant at(Outgoing.Sent sent) {
+    private Instant at(OutgoingFrames.Sent sent) {
         return timers.now().minusNanos(Math.max(0, timers.nanos() - sent.at()));
     }
 }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Ending;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
@@ -35,12 +35,12 @@ public final class Liveness implements AutoCloseable {
     private static final int PINGS_TO_BE_UP = 3;
 
     /** The ping interval is multiplied by this factor while no client is connected. */
-    private static final int REST = 2;
+    private static final int IDLE_PING_FACTOR = 2;
 
-    private static final int LOOKS_IN_A_LEASE = 20;
+    private static final int CHECKS_PER_LEASE = 20;
 
     /** The process counts as paused if a periodic check is late by more than the lease divided by this number. */
-    private static final int STILL = 8;
+    private static final int PAUSE_LEASE_DIVISOR = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
     private static final long NONE = 0;
@@ -53,13 +53,13 @@ public final class Liveness implements AutoCloseable {
     private final Timers timers;
     private final Executor loop;
     private final Executor notifier;
-    private final Pings pings;
-    private final AppliedNews position;
-    private final EverywhereQueue waiting;
+    private final MemberPinger pings;
+    private final AppliedIndexReporter position;
+    private final ApplyWaitQueue waiting;
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
     private final Map<NodeId, Epoch> epochs = new HashMap<>();
     private final Map<NodeId, Long> declaring = new HashMap<>();
-    private final AtomicBoolean telling = new AtomicBoolean();
+    private final AtomicBoolean reportScheduled = new AtomicBoolean();
     private final AtomicLong applied = new AtomicLong();
     private final Subscription changes;
     private final Subscription refusals;
@@ -72,17 +72,17 @@ public final class Liveness implements AutoCloseable {
     private boolean announcing;
     private boolean heardQuorum;
     private long gaps;
-    private volatile long judged;
+    private volatile long lastEvaluated;
     /** When the next periodic check is due. */
     private volatile long next;
 
-    private volatile long stood;
+    private volatile long lastPaused;
     private volatile @Nullable Fence fence;
     private long leadingSince;
     private boolean leading;
     private Timers.@Nullable Timer tick;
     /** The current ping interval. */
-    private volatile Duration between;
+    private volatile Duration pingInterval;
     /** When the next ping round is due. */
     private long round;
     /** The earliest time at which a silent member must be declared lost. */
@@ -94,10 +94,10 @@ public final class Liveness implements AutoCloseable {
     /**
      * Describes how this node fenced itself after a whole lease without quorum contact, which ended its epoch.
      *
-     * @param why whether it was cut off or its own process was paused
+     * @param reason whether it was cut off or its own process was paused
      * @param silence the time since its last quorum contact
      */
-    public record Fence(long epoch, Ending why, Duration silence) {}
+    public record Fence(long epoch, NodeDownReason reason, Duration silence) {}
 
     private Liveness(
             PeerTransport transport,
@@ -117,18 +117,20 @@ public final class Liveness implements AutoCloseable {
         this.loop = loop;
         this.notifier = notifier;
         // Handlers can be called as soon as they are registered, so the queue that they notify must exist first.
-        waiting = new EverywhereQueue(timers, lease.ping().dividedBy(4), this::isEverywhere, this::want, notifier);
-        pings = new Pings(transport, members, timers, lease.ping(), applied::get, this::newsLater, this::answered);
-        position = new AppliedNews(transport, members, pings, applied::get, loop, this::learned);
+        waiting =
+                new ApplyWaitQueue(timers, lease.ping().dividedBy(4), this::isAppliedEverywhere, this::want, notifier);
+        pings = new MemberPinger(
+                transport, members, timers, lease.ping(), applied::get, this::newsLater, this::answered);
+        position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::learned);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
-        between = lease.ping();
+        pingInterval = lease.ping();
         round = lastQuorum;
         next = lastQuorum;
         changes = log.onChange(this::logChanged);
         refusals = transport.onRefused(node -> {
             pings.refused(node);
-            loop.execute(this::news);
+            loop.execute(this::reevaluate);
         });
     }
 
@@ -137,7 +139,7 @@ public final class Liveness implements AutoCloseable {
      * a time, in order.
      *
      * @param loop makes the decisions
-     * @param notifier calls the listeners and completes the stages of {@link #everywhere}
+     * @param notifier calls the listeners and completes the stages of {@link #awaitAppliedEverywhere}
      */
     public static Liveness start(
             PeerTransport transport,
@@ -150,26 +152,26 @@ public final class Liveness implements AutoCloseable {
             Executor notifier) {
         Liveness liveness = new Liveness(transport, log, members, announcer, lease, timers, loop, notifier);
         liveness.started = true;
-        loop.execute(liveness::keepLooking);
+        loop.execute(liveness::runPeriodicCheck);
         return liveness;
     }
 
     /** Runs all periodic work from one timer, because each timer wakes the node. */
-    private void keepLooking() {
+    private void runPeriodicCheck() {
         if (closed) {
             return;
         }
         long now = timers.nanos();
         if (now - round >= 0) {
-            between = serving && members.isAtRest() ? lease.ping().multipliedBy(REST) : lease.ping();
-            pings.round(between);
-            tellApplied(); // a new member may have joined that has not asked for reports yet
-            round = now + between.toNanos();
+            pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
+            pings.round(pingInterval);
+            reportApplied(); // a new member may have joined that has not asked for reports yet
+            round = now + pingInterval.toNanos();
         }
-        judge();
+        evaluate();
         long pause = pause(now);
         next = now + pause;
-        tick = timers.after(Duration.ofNanos(pause), () -> loop.execute(this::keepLooking));
+        tick = timers.after(Duration.ofNanos(pause), () -> loop.execute(this::runPeriodicCheck));
     }
 
     /**
@@ -177,7 +179,7 @@ public final class Liveness implements AutoCloseable {
      * node that is not serving checks more often.
      */
     private long pause(long now) {
-        long pause = serving ? between.toNanos() : lease.lease().toNanos() / LOOKS_IN_A_LEASE;
+        long pause = serving ? pingInterval.toNanos() : lease.lease().toNanos() / CHECKS_PER_LEASE;
         for (long left : new long[] {round - now, lastQuorum + lease.lease().toNanos() - now, overdue - now}) {
             pause = left > 0 ? Math.min(pause, left) : pause;
         }
@@ -185,24 +187,24 @@ public final class Liveness implements AutoCloseable {
     }
 
     private void want(long index) {
-        position.want(index);
+        position.requestReports(index);
     }
 
     private void newsLater() {
-        loop.execute(this::news);
+        loop.execute(this::reevaluate);
     }
 
-    private void news() {
+    private void reevaluate() {
         waiting.check();
         if (started && !closed) {
-            judge();
+            evaluate();
         }
     }
 
     /** Ignores a ping response unless this node is not serving or a caller waits, because each task wakes the node. */
     private void answered() {
         if (!serving || !waiting.isEmpty()) {
-            loop.execute(this::news);
+            loop.execute(this::reevaluate);
         }
     }
 
@@ -210,12 +212,12 @@ public final class Liveness implements AutoCloseable {
         long before = applied.getAndAccumulate(status.appliedIndex(), Math::max);
         if (status.leading() != knownToLead) {
             knownToLead = status.leading();
-            loop.execute(this::news);
+            loop.execute(this::reevaluate);
         }
         if (status.appliedIndex() > before
-                && (position.owes() || !waiting.isEmpty())
-                && telling.compareAndSet(false, true)) {
-            loop.execute(this::tellApplied);
+                && (position.hasPendingReports() || !waiting.isEmpty())
+                && reportScheduled.compareAndSet(false, true)) {
+            loop.execute(this::reportApplied);
         }
     }
 
@@ -223,13 +225,13 @@ public final class Liveness implements AutoCloseable {
      * Reports the applied index only while serving. No member waits for a node that is not serving, and after a start
      * it replays thousands of entries.
      */
-    private void tellApplied() {
-        telling.set(false);
+    private void reportApplied() {
+        reportScheduled.set(false);
         if (!serving) {
             waiting.check();
             return;
         }
-        position.tell();
+        position.report();
         waiting.check();
     }
 
@@ -237,7 +239,7 @@ public final class Liveness implements AutoCloseable {
         waiting.check();
     }
 
-    private void judge() {
+    private void evaluate() {
         LogStatus status = log.status();
         long now = timers.nanos();
         if (alone(status)) {
@@ -247,22 +249,25 @@ public final class Liveness implements AutoCloseable {
         // that it has not received yet. It must start a new epoch before it serves again.
         if (now - lastQuorum >= lease.lease().toNanos()) {
             if (ownEpoch != NONE) {
-                boolean still = judged != 0 && now - judged > lease.lease().toNanos() / 2;
+                boolean still = lastEvaluated != 0
+                        && now - lastEvaluated > lease.lease().toNanos() / 2;
                 fence = new Fence(
-                        ownEpoch, still ? Ending.STOOD_STILL : Ending.CUT_OFF, Duration.ofNanos(now - lastQuorum));
+                        ownEpoch,
+                        still ? NodeDownReason.STOOD_STILL : NodeDownReason.CUT_OFF,
+                        Duration.ofNanos(now - lastQuorum));
             }
             ownEpoch = NONE;
             gaps++;
             leading = false; // its own gap must not count as silence of the others
             serve(false);
         }
-        if (standsStill(now)) {
-            stood = now;
+        if (isPaused(now)) {
+            lastPaused = now;
         }
-        judged = now;
+        lastEvaluated = now;
         // A new leader has had no quorum contact as leader yet, so its earlier contact remains valid.
-        heardQuorum |= status.quorumHeard() != 0;
-        lastQuorum = Math.max(lastQuorum, status.quorumHeard());
+        heardQuorum |= status.lastQuorumContact() != 0;
+        lastQuorum = Math.max(lastQuorum, status.lastQuorumContact());
         boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
         boolean quorum = heardQuorum && now - lastQuorum < lease.lease().toNanos() && (running || votes(status));
         if (quorum && !running) {
@@ -295,7 +300,7 @@ public final class Liveness implements AutoCloseable {
                     announcing = false;
                     if (failure == null && before == gaps) {
                         ownEpoch = epoch;
-                        news();
+                        reevaluate();
                     } else if (failure != null) {
                         LOG.debug("announcing this node failed, trying again", failure);
                     }
@@ -310,7 +315,7 @@ public final class Liveness implements AutoCloseable {
         if (may) {
             fence = null;
             LOG.info("serving: this node has a quorum, run={}", ownEpoch);
-            tellApplied();
+            reportApplied();
         } else if (!closed) {
             boolean silent = timers.nanos() - lastQuorum >= lease.lease().toNanos();
             LOG.warn(
@@ -340,12 +345,12 @@ public final class Liveness implements AutoCloseable {
         for (NodeId member : members.members()) {
             long epoch = members.epoch(member);
             if (!member.equals(transport.self()) && epoch != NONE && !members.ended(member, epoch)) {
-                judge(member, epoch, now);
+                evaluate(member, epoch, now);
             }
         }
     }
 
-    private void judge(NodeId member, long epoch, long now) {
+    private void evaluate(NodeId member, long epoch, long now) {
         Epoch seen = epochs.get(member);
         if (seen == null || seen.number() != epoch) {
             seen = new Epoch(epoch, now);
@@ -354,9 +359,9 @@ public final class Liveness implements AutoCloseable {
         long silent = now - Math.max(Math.max(pings.lastHeard(member), leadingSince), seen.since());
         boolean left = pings.hasLeft(member, epoch);
         boolean gone = left || pings.lastGone(member) > seen.since();
-        long patience = lease.lease().plus(lease.margin()).toNanos();
-        if (!gone && silent < patience) {
-            overdue = now + Math.min(overdue - now, patience - silent);
+        long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
+        if (!gone && silent < timeoutNanos) {
+            overdue = now + Math.min(overdue - now, timeoutNanos - silent);
             return;
         }
         if (Long.valueOf(epoch).equals(declaring.get(member))) {
@@ -376,7 +381,7 @@ public final class Liveness implements AutoCloseable {
                 }));
     }
 
-    private boolean isEverywhere(long index, @Nullable NodeId owner) {
+    private boolean isAppliedEverywhere(long index, @Nullable NodeId owner) {
         long now = timers.nanos();
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self())
@@ -395,12 +400,12 @@ public final class Liveness implements AutoCloseable {
 
     private boolean reachable(NodeId member, long now) {
         long heard = pings.lastHeard(member);
-        long most = Math.min(between.toNanos() * 3, lease.lease().toNanos() * 2 / 5);
-        return heard != 0 && now - heard < most && mayServe(member);
+        long maxSilence = Math.min(pingInterval.toNanos() * 3, lease.lease().toNanos() * 2 / 5);
+        return heard != 0 && now - heard < maxSilence && mayServe(member);
     }
 
     /** Completes when every reachable member has applied the entry at {@code index}, or after a bounded wait. */
-    public CompletionStage<Void> everywhere(long index) {
+    public CompletionStage<Void> awaitAppliedEverywhere(long index) {
         return waiting.await(index, null, lease.lease());
     }
 
@@ -408,7 +413,7 @@ public final class Liveness implements AutoCloseable {
      * Also waits for {@code owner}, from which the entry takes a claim. Even if it is unreachable, it may act on the
      * claim until it has applied the entry, is declared lost, or its lease expires.
      */
-    public CompletionStage<Void> everywhere(long index, NodeId owner) {
+    public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         return waiting.await(index, owner, lease.lease().plus(lease.margin()));
     }
 
@@ -447,23 +452,24 @@ public final class Liveness implements AutoCloseable {
         return fence;
     }
 
-    private boolean standsStill(long now) {
-        return judged != 0 && now - next > lease.lease().toNanos() / STILL;
+    private boolean isPaused(long now) {
+        return lastEvaluated != 0 && now - next > lease.lease().toNanos() / PAUSE_LEASE_DIVISOR;
     }
 
     /**
      * Returns whether, within the last lease, this process was paused for longer than a leader can afford. Thread-safe.
      */
-    public boolean stoodStill() {
+    public boolean wasPaused() {
         long now = timers.nanos();
-        return standsStill(now) || (stood != 0 && now - stood < lease.lease().toNanos());
+        return isPaused(now)
+                || (lastPaused != 0 && now - lastPaused < lease.lease().toNanos());
     }
 
     /** Returns why another member's epoch ended, as far as this node can tell. */
-    public Ending ending(NodeId member, long epoch) {
+    public NodeDownReason downReason(NodeId member, long epoch) {
         return pings.hasLeft(member, epoch)
-                ? Ending.STOPPED
-                : pings.lastGone(member) != 0 ? Ending.KILLED : Ending.SILENT;
+                ? NodeDownReason.STOPPED
+                : pings.lastGone(member) != 0 ? NodeDownReason.KILLED : NodeDownReason.SILENT;
     }
 
     /** Reports the current value of {@link #serving} and then every change, in order, on the notifier. */

@@ -13,7 +13,7 @@ public interface MemberView {
     long epoch(NodeId node);
 
     /** Returns whether no client is connected to any node. */
-    default boolean isAtRest() {
+    default boolean isIdle() {
         return false;
     }
 

@@ -7,7 +7,7 @@ import org.trestle.cluster.api.NodeId;
 /**
  * The current status of the log.
  *
- * @param quorumHeard the {@link org.trestle.cluster.time.Timers#nanos} of this node's last known quorum contact: a
+ * @param lastQuorumContact the {@link org.trestle.cluster.time.Timers#nanos} of this node's last known quorum contact: a
  *     leader was acknowledged by a quorum, or a follower heard from a leader that had one
  * @param handedOver the last term in which this node transferred leadership, or 0 if it never did
  */
@@ -17,7 +17,7 @@ public record LogStatus(
         @Nullable NodeId leader,
         long commitIndex,
         long appliedIndex,
-        long quorumHeard,
+        long lastQuorumContact,
         List<Member> members,
         long handedOver) {
 
@@ -35,8 +35,8 @@ public record LogStatus(
             @Nullable NodeId leader,
             long commitIndex,
             long appliedIndex,
-            long quorumHeard,
+            long lastQuorumContact,
             List<Member> members) {
-        this(leading, term, leader, commitIndex, appliedIndex, quorumHeard, members, 0);
+        this(leading, term, leader, commitIndex, appliedIndex, lastQuorumContact, members, 0);
     }
 }

@@ -7,14 +7,14 @@ import java.time.Duration;
  *
  * @param election the election timeout; a follower starts an election after one to two times this long without a
  *     message
- * @param heartbeat the heartbeat interval of a new leader, until {@link #silence} applies
+ * @param heartbeat the heartbeat interval of a new leader, until {@link #heartbeatInterval} applies
  * @param request the timeout of one request
  * @param submit how long a command may take before it fails because the cluster is unavailable
  * @param pending the maximum bytes of queued commands on one node; further commands fail immediately
- * @param rest the delay added to {@link #silence} while no client is connected
+ * @param idleDelay the delay added to {@link #heartbeatInterval} while no client is connected
  */
 public record LogTuning(
-        Duration election, Duration heartbeat, Duration request, Duration submit, long pending, Duration rest) {
+        Duration election, Duration heartbeat, Duration request, Duration submit, long pending, Duration idleDelay) {
 
     /** Queued commands may use at most a sixteenth of the heap. */
     private static final long PENDING = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
@@ -37,7 +37,7 @@ public record LogTuning(
      * Returns the heartbeat interval when there are no entries to replicate. A follower misses three heartbeats before
      * it starts an election.
      */
-    public Duration silence() {
+    public Duration heartbeatInterval() {
         return election.dividedBy(3);
     }
 
@@ -45,14 +45,14 @@ public record LogTuning(
      * Returns this tuning with the longest idle delay that is safe for {@code lease}. A follower's knowledge of the
      * quorum is one heartbeat old, so two heartbeat intervals must fit into half of the lease.
      */
-    public LogTuning within(Duration lease) {
-        Duration most = lease.dividedBy(4).minus(silence());
-        Duration longer = most.isNegative() ? Duration.ZERO : most.compareTo(election) < 0 ? most : election;
+    public LogTuning forLease(Duration lease) {
+        Duration max = lease.dividedBy(4).minus(heartbeatInterval());
+        Duration longer = max.isNegative() ? Duration.ZERO : max.compareTo(election) < 0 ? max : election;
         return new LogTuning(election, heartbeat, request, submit, pending, longer);
     }
 
     /** Returns the time after which the next heartbeat is overdue. */
-    public Duration brief() {
+    public Duration heartbeatOverdue() {
         return election.dividedBy(2);
     }
 }

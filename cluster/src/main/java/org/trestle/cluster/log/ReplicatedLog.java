@@ -28,7 +28,7 @@ public interface ReplicatedLog {
      * Runs {@code submitting} and batches its commands where possible. Commands from other threads may be delayed until
      * it returns.
      */
-    default void together(Runnable submitting) {
+    default void batch(Runnable submitting) {
         submitting.run();
     }
 
@@ -56,11 +56,11 @@ public interface ReplicatedLog {
      * If this node is the leader, transfers leadership to an up-to-date member. Completes when it is no longer the
      * leader.
      */
-    CompletionStage<Void> handOver();
+    CompletionStage<Void> transferLeadership();
 
     /** Transfers leadership. While {@code on} is true, this node becomes leader only if no other node can. */
-    default CompletionStage<Void> standAside(boolean on) {
-        return on ? handOver() : CompletableFuture.completedFuture(null);
+    default CompletionStage<Void> avoidLeadership(boolean on) {
+        return on ? transferLeadership() : CompletableFuture.completedFuture(null);
     }
 
     /** Stops the log. All acknowledged entries are on disk afterwards. */

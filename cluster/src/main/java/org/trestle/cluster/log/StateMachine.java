@@ -25,12 +25,12 @@ public interface StateMachine {
      * Returns whether no client is connected to any node. Members then send fewer heartbeats, so a silent failure is
      * detected slightly later. Thread-safe.
      */
-    default boolean isAtRest() {
+    default boolean isIdle() {
         return false;
     }
 
     /** Called after a whole batch of commands or a snapshot has been applied. */
-    default void settled() {}
+    default void batchApplied() {}
 
     /** Writes the whole state. */
     void snapshot(DataOutput out) throws IOException;

@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * thread-safe.
  */
 final class DataLoss {
-    private static final int NAMED = 5;
+    private static final int MAX_NAMED_KEYS = 5;
 
     private final Map<String, List<String>> keys = new TreeMap<>();
 
@@ -28,8 +28,8 @@ final class DataLoss {
     public String toString() {
         List<String> parts = new ArrayList<>();
         keys.forEach((table, missing) -> parts.add(missing.size() + " of " + table + " ("
-                + String.join(", ", missing.subList(0, Math.min(NAMED, missing.size())))
-                + (missing.size() > NAMED ? ", …" : "") + ")"));
+                + String.join(", ", missing.subList(0, Math.min(MAX_NAMED_KEYS, missing.size())))
+                + (missing.size() > MAX_NAMED_KEYS ? ", …" : "") + ")"));
         return String.join(", ", parts);
     }
 }

@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.LogEngine;
 
 /** The second half of joining, from the directory swap until the node is a voter, and the rollback of that half. */
@@ -24,32 +24,35 @@ final class JoinCompletion {
 
     static final String UNDOING = "undoing";
 
-    private static final Duration PAUSE = Duration.ofMillis(300);
-    private static final Duration SERVING = Duration.ofSeconds(20);
-    private static final Duration VOTE = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+    private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration VOTER_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Host host;
-    private final LeaveNotice leaveNotice;
+    private final MembershipHost host;
+    private final SelfRemovalRequest leaveNotice;
     private final CrashPoint crashes;
-    private final Journal journal;
-    private final Places places;
+    private final MembershipJournal journal;
+    private final MembershipDirectories directories;
 
-    JoinCompletion(Host host, MemberQueries guests, CrashPoint crashes) {
+    JoinCompletion(MembershipHost host, NonMemberClient client, CrashPoint crashes) {
         this.host = host;
-        this.leaveNotice = new LeaveNotice(host, guests);
+        this.leaveNotice = new SelfRemovalRequest(host, client);
         this.crashes = crashes;
-        this.journal = new Journal(host.data());
-        this.places = new Places(host.data());
+        this.journal = new MembershipJournal(host.data());
+        this.directories = new MembershipDirectories(host.data());
     }
 
-    /** Runs the remaining steps after the journal has recorded {@value Joiner#SWAPPED}. */
+    /** Runs the remaining steps after the journal has recorded {@value JoinProcedure#SWAPPED}. */
     CompletionStage<Void> finish(Consumer<String> progress) {
         host.notice("this node is joining a cluster and does not vote yet. If this persists, run the "
                 + "same \"xmpp cluster join\" again, or cancel the join with \"xmpp cluster remove\".");
-        return new Steps(host.files(), crashes, progress)
+        return new StepRunner(host.files(), crashes, progress)
                 .then("join: open", "starting as a joining node", () -> host.start(LogEngine.Start.JOIN))
                 .then("join: vote", "waiting to become a voter in the cluster", () -> vote(progress))
-                .then("join: serve", "waiting until this node accepts connections", () -> host.serving(SERVING))
+                .then(
+                        "join: serve",
+                        "waiting until this node accepts connections",
+                        () -> host.awaitServing(SERVING_TIMEOUT))
                 .then(
                         "join: row",
                         "",
@@ -57,7 +60,7 @@ final class JoinCompletion {
                                 .commit(Change.of()
                                         .delete(MembershipRows.TABLE, MembershipRows.joiningKey(host.self()))
                                         .build()))
-                .work("join: clean", "", () -> Durable.deleteTree(places.former))
+                .work("join: clean", "", () -> DurableFiles.deleteTree(directories.former))
                 .work("join: done", "this node is a member and votes", () -> {
                     journal.clear();
                     host.notice(null);
@@ -68,16 +71,16 @@ final class JoinCompletion {
 
     private CompletionStage<Void> vote(Consumer<String> progress) throws IOException {
         List<NodeId> seeds = seeds();
-        return Steps.retry(
+        return StepRunner.retry(
                         host.timers(),
-                        PAUSE,
-                        VOTE,
+                        RETRY_DELAY,
+                        VOTER_TIMEOUT,
                         () -> host.log().join(seeds).thenCompose(joined -> votes()),
                         failure -> !(failure instanceof MembershipException))
                 .handleAsync(
                         (voting, failure) -> failure == null
                                 ? CompletableFuture.<Void>completedStage(null)
-                                : abandon(Failures.words(failure), progress),
+                                : abandon(Failures.describe(failure), progress),
                         host.files())
                 .thenCompose(stage -> stage);
     }
@@ -87,22 +90,24 @@ final class JoinCompletion {
                 .anyMatch(member -> member.id().equals(host.self()) && member.voting());
         return voting
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedFuture(new NotYet("the cluster has not made this node a voter yet"));
+                : CompletableFuture.failedFuture(
+                        new RetryLaterException("the cluster has not made this node a voter yet"));
     }
 
     private CompletionStage<Void> abandon(String why, Consumer<String> progress) {
         CompletionStage<Void> undone;
         try {
-            undone = giveUp(progress);
+            undone = cancel(progress);
         } catch (IOException unreadable) {
             undone = CompletableFuture.failedFuture(unreadable);
         }
-        return undone.handle((back, failure) -> failure == null
-                        ? Steps.<Void>refuse("joining failed: " + why
+        return undone.handle((rollBack, failure) -> failure == null
+                        ? StepRunner.<Void>refuse("joining failed: " + why
                                 + ". The cluster has discarded this attempt, and this node runs stand-alone as before. "
                                 + "Print a new token and try again.")
-                        : Steps.<Void>refuse("joining failed: " + why
-                                + ", and no member confirmed that the attempt was discarded (" + Failures.words(failure)
+                        : StepRunner.<Void>refuse("joining failed: " + why
+                                + ", and no member confirmed that the attempt was discarded ("
+                                + Failures.describe(failure)
                                 + "). This node refuses connections until it is a voter: run the same command again "
                                 + "once the members can be reached, or cancel the join with \"xmpp cluster remove\"."))
                 .thenCompose(stage -> stage);
@@ -110,7 +115,7 @@ final class JoinCompletion {
 
     private List<NodeId> seeds() throws IOException {
         List<NodeId> seeds = new ArrayList<>();
-        for (Hello.Member member : Book.read(places.present)) {
+        for (AdmissionProtocol.Member member : MemberListFile.read(directories.current)) {
             if (!member.id().equals(host.self())) {
                 seeds.add(member.id());
             }
@@ -119,20 +124,20 @@ final class JoinCompletion {
     }
 
     /** Asks the members to remove this node and then rolls the join back. Fails if no member confirms the removal. */
-    CompletionStage<Void> giveUp(Consumer<String> progress) throws IOException {
-        return leaveNotice.say(seeds()).thenCompose(forgotten -> back(progress));
+    CompletionStage<Void> cancel(Consumer<String> progress) throws IOException {
+        return leaveNotice.send(seeds()).thenCompose(forgotten -> rollBack(progress));
     }
 
     /** Restores the state from before the join. */
-    CompletionStage<Void> back(Consumer<String> progress) {
-        return new Steps(host.files(), crashes, progress)
+    CompletionStage<Void> rollBack(Consumer<String> progress) {
+        return new StepRunner(host.files(), crashes, progress)
                 .then("join: stop again", "going back to the stand-alone node", host::stop)
                 .work("join: undo", "", () -> {
-                    journal.write(new Journal.Entry(Journal.Kind.JOIN, UNDOING, Map.of()));
-                    places.unswap(places.former, crashes);
+                    journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.JOIN, UNDOING, Map.of()));
+                    directories.unswap(directories.former, crashes);
                 })
                 .work("join: undone", "", () -> {
-                    Durable.deleteTree(places.next);
+                    DurableFiles.deleteTree(directories.next);
                     journal.clear();
                 })
                 .then("join: as before", "", () -> host.start(LogEngine.Start.RESUME))

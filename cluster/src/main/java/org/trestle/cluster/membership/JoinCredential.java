@@ -23,24 +23,24 @@ sealed interface JoinCredential {
     }
 
     /** Returns the CA fingerprint of the cluster being joined, or null if it is not known in advance. */
-    default @Nullable String authority() {
-        return this instanceof Invited invited ? invited.token().authority() : null;
+    default @Nullable String caFingerprint() {
+        return this instanceof Invited invited ? invited.token().caFingerprint() : null;
     }
 
     /** Sends a request to a member, authenticated with this credential. */
-    default CompletionStage<byte[]> ask(MemberQueries guests, NodeAddress member, String subject, byte[] question) {
+    default CompletionStage<byte[]> ask(NonMemberClient client, NodeAddress member, String subject, byte[] request) {
         if (this instanceof Trusted trusted) {
-            byte[] unproven = new Hello.Proven(new byte[0], question).encode();
-            return guests.askTrusted(member, trusted.own(), trusted.bundle(), subject, unproven)
-                    .exceptionallyCompose(failure -> Steps.refuse(Failures.words(failure)
+            byte[] unproven = new AdmissionProtocol.SignedRequest(new byte[0], request).encode();
+            return client.askTrusted(member, trusted.own(), trusted.bundle(), subject, unproven)
+                    .exceptionallyCompose(failure -> StepRunner.refuse(Failures.describe(failure)
                             + ". If the address is correct, install a bundle with the certificates of both nodes "
                             + "on both nodes: \"xmpp cluster trust <bundle>\"."));
         }
         InviteToken token = ((Invited) this).token();
-        return guests.ask(
+        return client.ask(
                 member,
-                token.authority(),
+                token.caFingerprint(),
                 subject,
-                binding -> new Hello.Proven(token.proof(question, binding), question).encode());
+                binding -> new AdmissionProtocol.SignedRequest(token.proof(request, binding), request).encode());
     }
 }

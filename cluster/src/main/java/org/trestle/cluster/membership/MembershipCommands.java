@@ -36,39 +36,39 @@ public final class MembershipCommands implements Membership {
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Commands");
 
     /** The maximum validity of an invitation, which is limited because an invitation grants access to the cluster. */
-    public static final Duration LONGEST_VALIDITY = Duration.ofDays(7);
+    public static final Duration MAX_INVITATION_VALIDITY = Duration.ofDays(7);
 
     /** The maximum number of invitations that are open at the same time. */
-    public static final int MOST_INVITATIONS = 100;
+    public static final int MAX_INVITATIONS = 100;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(4);
+    private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(4);
 
-    private final Host host;
-    private final MemberQueries guests;
-    private final Removal removal;
-    private final Trust trust;
+    private final MembershipHost host;
+    private final NonMemberClient client;
+    private final MemberRemover removal;
+    private final TrustBundleStore trust;
     private final JoinCompletion completion;
-    private final Joiner joiner;
-    private final Leaver leaver;
-    private final StandingQuestion standingQuestion;
+    private final JoinProcedure joiner;
+    private final LeaveProcedure leaver;
+    private final MembershipStatusQuery statusQuery;
     private final AtomicBoolean busy = new AtomicBoolean();
-    private volatile @Nullable MemberStanding standing;
+    private volatile @Nullable MembershipStatus standing;
     private volatile CompletionStage<Void> resuming = CompletableFuture.completedFuture(null);
 
-    public MembershipCommands(Host host, MemberQueries guests, Trust trust, CrashPoint crashes) {
+    public MembershipCommands(MembershipHost host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
         this.host = host;
-        this.guests = guests;
-        this.removal = new Removal(host, crashes);
+        this.client = client;
+        this.removal = new MemberRemover(host, crashes);
         this.trust = trust;
-        this.completion = new JoinCompletion(host, guests, crashes);
-        this.joiner = new Joiner(host, guests, completion, crashes);
-        this.leaver = new Leaver(host, guests, crashes);
-        this.standingQuestion = new StandingQuestion(host, guests);
+        this.completion = new JoinCompletion(host, client, crashes);
+        this.joiner = new JoinProcedure(host, client, completion, crashes);
+        this.leaver = new LeaveProcedure(host, client, crashes);
+        this.statusQuery = new MembershipStatusQuery(host, client);
     }
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {
-        return alone(() -> {
+        return exclusively(() -> {
             if (MembershipRows.clustered(host.tables())) {
                 progress.accept("this node is a member of a cluster already");
                 return CompletableFuture.completedFuture(null);
@@ -84,30 +84,31 @@ public final class MembershipCommands implements Membership {
 
     @Override
     public CompletionStage<Invitation> invite(Duration validity) {
-        if (validity.isNegative() || validity.isZero() || validity.compareTo(LONGEST_VALIDITY) > 0) {
-            return Steps.refuse("an invitation is valid for up to " + LONGEST_VALIDITY.toDays() + " days, not "
-                    + validity.toSeconds() + " s");
+        if (validity.isNegative() || validity.isZero() || validity.compareTo(MAX_INVITATION_VALIDITY) > 0) {
+            return StepRunner.refuse("an invitation is valid for up to " + MAX_INVITATION_VALIDITY.toDays()
+                    + " days, not " + validity.toSeconds() + " s");
         }
         if (!MembershipRows.clustered(host.tables())) {
-            return Steps.refuse("this node is in no cluster, so there is nothing to invite to. Run \"xmpp cluster "
+            return StepRunner.refuse("this node is in no cluster, so there is nothing to invite to. Run \"xmpp cluster "
                     + "initialize\" first.");
         }
         Instant now = host.timers().now();
         long open = MembershipRows.invitations(host.tables()).stream()
                 .filter(invitation -> invitation.usedBy() == null && now.isBefore(invitation.expires()))
                 .count();
-        if (open >= MOST_INVITATIONS) {
-            return Steps.refuse(open + " invitations are open already; wait until some of them expire.");
+        if (open >= MAX_INVITATIONS) {
+            return StepRunner.refuse(open + " invitations are open already; wait until some of them expire.");
         }
         Instant expires = now.plus(validity);
-        InviteToken token = InviteToken.create(host.authority(), new SecureRandom());
+        InviteToken token = InviteToken.create(host.caFingerprint(), new SecureRandom());
         StoredInvite stored = token.stored(expires);
         MembershipRows.Invitation row =
                 new MembershipRows.Invitation(stored.id(), stored.digest(), stored.expires(), null);
         Change change = Change.of()
                 .put(MembershipRows.TABLE, MembershipRows.invitationKey(row.id()), row.encode(), Change.ABSENT)
                 .build();
-        return inWords(host.tables().commit(change).thenApply(outcome -> new Invitation(token.encode(), expires)));
+        return withOperatorMessage(
+                host.tables().commit(change).thenApply(outcome -> new Invitation(token.encode(), expires)));
     }
 
     @Override
@@ -116,9 +117,9 @@ public final class MembershipCommands implements Membership {
         try {
             invited = token.isBlank() ? null : new JoinCredential.Invited(InviteToken.parse(token));
         } catch (IllegalArgumentException notAToken) {
-            return Steps.refuse(Failures.words(notAToken));
+            return StepRunner.refuse(Failures.describe(notAToken));
         }
-        return alone(() -> {
+        return exclusively(() -> {
             if (invited != null) {
                 return joiner.join(member, invited, dropData, expelled(), progress);
             }
@@ -137,48 +138,49 @@ public final class MembershipCommands implements Membership {
         }
         List<NodeAddress> others = new ArrayList<>(nodes);
         if (!others.removeIf(host.cluster()::equals)) {
-            return Steps.refuse(
+            return StepRunner.refuse(
                     "this node's address is " + host.cluster() + " (trestle.node.address), which is none of " + nodes);
         }
-        CompletionStage<Gathering> asked;
+        CompletionStage<BootstrapDiscovery> asked;
         try {
-            asked = Gathering.ask(others, trust.joinCredential(), guests);
+            asked = BootstrapDiscovery.discover(others, trust.joinCredential(), client);
         } catch (MembershipException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        return inWords(asked.thenCompose(found -> {
+        return withOperatorMessage(asked.thenCompose(found -> {
             if (found.member() != null) {
                 return join(found.member(), "", false, progress);
             }
-            if (!found.silent().isEmpty()) {
-                return Steps.refuse("a cluster is created only when all of its nodes have confirmed that they are new: "
-                        + String.join("; ", found.silent()));
+            if (!found.unreachable().isEmpty()) {
+                return StepRunner.refuse(
+                        "a cluster is created only when all of its nodes have confirmed that they are new: "
+                                + String.join("; ", found.unreachable()));
             }
             return nodes.get(0).equals(host.cluster())
                     ? initialize(progress)
-                    : Steps.refuse("all of these nodes are new; " + nodes.get(0)
+                    : StepRunner.refuse("all of these nodes are new; " + nodes.get(0)
                             + " must create the cluster. Try again when it has.");
         }));
     }
 
     @Override
-    public CompletionStage<Void> leave(
+    public CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
-        return alone(() -> {
-            Journal.Entry unfinished = new Journal(host.data()).read();
+        return exclusively(() -> {
+            MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
             boolean joining = unfinished != null
-                    && unfinished.kind() == Journal.Kind.JOIN
-                    && unfinished.done().equals(Joiner.SWAPPED);
+                    && unfinished.kind() == MembershipJournal.Kind.JOIN
+                    && unfinished.done().equals(JoinProcedure.SWAPPED);
             if (!joining) {
-                return leaving(new Leaver.Wish(force, false, silence, progress));
+                return leaving(new LeaveProcedure.LeaveOptions(force, false, silence, progress));
             }
             progress.accept("cancelling the join");
             return completion
-                    .giveUp(progress)
+                    .cancel(progress)
                     .exceptionallyCompose(failure -> force
-                            ? completion.back(progress)
-                            : Steps.refuse(
-                                    "no member confirmed that it has removed this node (" + Failures.words(failure)
+                            ? completion.rollBack(progress)
+                            : StepRunner.refuse(
+                                    "no member confirmed that it has removed this node (" + Failures.describe(failure)
                                             + "). Try again when the members can be reached; or repeat the command with --force, "
                                             + "and run \"xmpp cluster remove " + host.self()
                                             + "\" on a member if there still is one."));
@@ -188,16 +190,16 @@ public final class MembershipCommands implements Membership {
     @Override
     public CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress) {
         return node.equals(host.self())
-                ? leave(force, progress)
-                : alone(() -> settled().thenCompose(asked -> removeOther(node, force, progress)));
+                ? evacuate(force, progress)
+                : exclusively(() -> settled().thenCompose(asked -> removeOther(node, force, progress)));
     }
 
-    private CompletionStage<Void> leaving(Leaver.Wish wish) {
+    private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions wish) {
         CompletableFuture<Void> known = new CompletableFuture<>();
         if (host.status().role() == Role.NO_QUORUM && !expelled()) {
             // Wait until the node accepts connections, learns that it was removed, or times out.
             settled().whenComplete((asked, late) -> known.complete(null));
-            learnStanding().thenAccept(expelled -> {
+            queryStatus().thenAccept(expelled -> {
                 if (expelled) {
                     known.complete(null);
                 }
@@ -214,31 +216,31 @@ public final class MembershipCommands implements Membership {
      */
     private CompletionStage<Void> settled() {
         return host.status().role() == Role.NO_QUORUM && !expelled()
-                ? host.serving(PATIENCE).handleAsync((serves, late) -> null, host.files())
+                ? host.awaitServing(QUORUM_TIMEOUT).handleAsync((serves, late) -> null, host.files())
                 : CompletableFuture.completedFuture(null);
     }
 
     private CompletionStage<Void> removeOther(NodeId node, boolean force, Consumer<String> progress) {
         ClusterStatus status = host.status();
-        Peer peer = Verdicts.find(status.peers(), node);
+        Peer peer = MembershipPolicy.find(status.peers(), node);
         MembershipRows.Removed removed = MembershipRows.removed(host.tables(), node);
         if (peer == null && removed == null) {
-            return Steps.refuse(Verdicts.unknown(status.peers(), node));
+            return StepRunner.refuse(MembershipPolicy.unknown(status.peers(), node));
         }
         if (status.role() == Role.NO_QUORUM) {
-            return Steps.refuse("this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
+            return StepRunner.refuse("this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
                     + " voters are up), and no node can be removed without one. Bring another node back "
                     + "first; \"xmpp cluster status\" says what to do if the others are permanently lost.");
         }
-        String refusal = Verdicts.remove(status.peers(), node, force);
+        String refusal = MembershipPolicy.remove(status.peers(), node, force);
         if (refusal != null) {
-            return Steps.refuse(refusal);
+            return StepRunner.refuse(refusal);
         }
         String name = peer == null ? node.value() : peer.name();
-        progress.accept(peer == null ? "that node was removed already" : "removing " + Verdicts.named(peer));
-        return removal.takeOut(node, name).thenAccept(done -> {
+        progress.accept(peer == null ? "that node was removed already" : "removing " + MembershipPolicy.describe(peer));
+        return removal.remove(node, name).thenAccept(done -> {
             LOG.info("removed node={} name={}", node, name);
-            String warning = Verdicts.warning(status.peers(), node);
+            String warning = MembershipPolicy.warning(status.peers(), node);
             if (peer != null && warning != null) {
                 progress.accept(warning);
             }
@@ -246,41 +248,42 @@ public final class MembershipCommands implements Membership {
     }
 
     @Override
-    public List<Former> former() {
+    public List<RemovedNode> removedNodes() {
         return MembershipRows.removed(host.tables()).stream()
-                .map(gone -> new Former(gone.id(), gone.name(), gone.at()))
+                .map(gone -> new RemovedNode(gone.id(), gone.name(), gone.at()))
                 .toList();
     }
 
     @Override
     public CompletionStage<Void> trust(String bundle) {
-        return inWords(trust.install(bundle));
+        return withOperatorMessage(trust.install(bundle));
     }
 
     /** Resumes a procedure that was interrupted before the restart. Called once the current membership is open. */
     public CompletionStage<Void> resume() {
-        resuming = alone(() -> {
-            Journal.Entry unfinished = new Journal(host.data()).read();
+        resuming = exclusively(() -> {
+            MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
             Consumer<String> progress = words -> LOG.info("resuming: {}", words);
             if (unfinished == null) {
                 return CompletableFuture.completedFuture(null);
             }
-            if (unfinished.kind() == Journal.Kind.JOIN && unfinished.done().equals(Joiner.SWAPPED)) {
+            if (unfinished.kind() == MembershipJournal.Kind.JOIN
+                    && unfinished.done().equals(JoinProcedure.SWAPPED)) {
                 LOG.info("joining a cluster was interrupted; resuming it");
                 return completion.finish(progress);
             }
-            if (Leaver.isLeaving(unfinished) && unfinished.done().equals(Leaver.BEGUN)) {
+            if (LeaveProcedure.isLeaving(unfinished) && unfinished.done().equals(LeaveProcedure.BEGUN)) {
                 LOG.info("leaving the cluster was interrupted before the other members confirmed it; resuming it");
-                return leaving(leaver.again(unfinished, progress))
+                return leaving(leaver.resumeOptions(unfinished, progress))
                         .whenComplete((done, failure) -> host.notice(
                                 failure == null
                                         ? null
                                         : "this node is in the middle of leaving its cluster, and could not continue: "
-                                                + Failures.words(failure)));
+                                                + Failures.describe(failure)));
             }
-            if (Leaver.isLeaving(unfinished)) {
+            if (LeaveProcedure.isLeaving(unfinished)) {
                 LOG.info("leaving the cluster was interrupted; resuming it");
-                return leaver.unload(progress);
+                return leaver.restoreTables(progress);
             }
             return CompletableFuture.completedFuture(null);
         });
@@ -291,16 +294,16 @@ public final class MembershipCommands implements Membership {
      * Queries this node's membership status after it has lost contact with the others. Completes with true if it is no
      * longer a member.
      */
-    public CompletionStage<Boolean> checkStanding() {
+    public CompletionStage<Boolean> checkRemoved() {
         if (busy.get() || expelled()) {
             return CompletableFuture.completedFuture(expelled());
         }
-        return learnStanding();
+        return queryStatus();
     }
 
-    private CompletionStage<Boolean> learnStanding() {
+    private CompletionStage<Boolean> queryStatus() {
         NodeId asked = host.self();
-        return standingQuestion.ask().thenApply(answer -> {
+        return statusQuery.ask().thenApply(answer -> {
             if (answer == null || answer.member() || !asked.equals(host.self())) {
                 return false;
             }
@@ -320,14 +323,15 @@ public final class MembershipCommands implements Membership {
         CompletionStage<Void> begin() throws IOException, MembershipException;
     }
 
-    private CompletionStage<Void> alone(Procedure procedure) {
+    private CompletionStage<Void> exclusively(Procedure procedure) {
         // A command that is repeated right after a restart waits for the procedure that the node resumes by itself.
         return resuming.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
     }
 
     private CompletionStage<Void> begin(Procedure procedure) {
         if (!busy.compareAndSet(false, true)) {
-            return Steps.refuse("another membership change is in progress on this node; try again when it is done.");
+            return StepRunner.refuse(
+                    "another membership change is in progress on this node; try again when it is done.");
         }
         CompletionStage<Void> running = CompletableFuture.completedFuture("")
                 .thenComposeAsync(
@@ -335,11 +339,11 @@ public final class MembershipCommands implements Membership {
                             try {
                                 return procedure.begin();
                             } catch (IOException | MembershipException refusal) {
-                                return Steps.refuse(Failures.words(refusal));
+                                return StepRunner.refuse(Failures.describe(refusal));
                             }
                         },
                         host.files());
-        return inWords(running.whenComplete((done, failure) -> {
+        return withOperatorMessage(running.whenComplete((done, failure) -> {
             if (failure == null) {
                 standing = null;
             }
@@ -348,7 +352,7 @@ public final class MembershipCommands implements Membership {
     }
 
     /** Converts any failure into a message for the operator. */
-    private static <T> CompletionStage<T> inWords(CompletionStage<T> stage) {
+    private static <T> CompletionStage<T> withOperatorMessage(CompletionStage<T> stage) {
         Supplier<String> lost = () -> "the cluster has no quorum at this moment, so nothing can be changed";
         return stage.exceptionallyCompose(failure -> {
             Throwable cause = Failures.cause(failure);
@@ -357,8 +361,8 @@ public final class MembershipCommands implements Membership {
             }
             LOG.debug("a membership command failed", cause);
             return cause instanceof ClusterUnavailableException
-                    ? Steps.refuse(lost.get() + ": " + Failures.words(cause) + ". See \"xmpp cluster status\".")
-                    : Steps.refuse(Failures.words(cause));
+                    ? StepRunner.refuse(lost.get() + ": " + Failures.describe(cause) + ". See \"xmpp cluster status\".")
+                    : StepRunner.refuse(Failures.describe(cause));
         });
     }
 }

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.membership.Hello;
+import org.trestle.cluster.membership.AdmissionProtocol;
 import org.trestle.cluster.membership.MembershipRows;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
@@ -26,9 +26,9 @@ final class AddressBook {
     private final NodeId self;
     private final ClusterState state;
     private final Tables tables;
-    private final Map<NodeId, Hello.Member> filed = new HashMap<>();
+    private final Map<NodeId, AdmissionProtocol.Member> filed = new HashMap<>();
 
-    AddressBook(NodeId self, ClusterState state, Tables tables, List<Hello.Member> filed) {
+    AddressBook(NodeId self, ClusterState state, Tables tables, List<AdmissionProtocol.Member> filed) {
         this.self = self;
         this.state = state;
         this.tables = tables;
@@ -36,15 +36,15 @@ final class AddressBook {
     }
 
     /** Returns the node's name and addresses, or null if they are unknown. */
-    Hello.@Nullable Member find(NodeId node) {
+    AdmissionProtocol.@Nullable Member find(NodeId node) {
         for (MembershipRows.Joining joining : MembershipRows.joining(tables)) {
             if (joining.id().equals(node)) {
-                return new Hello.Member(node, joining.name(), joining.cluster(), joining.client());
+                return new AdmissionProtocol.Member(node, joining.name(), joining.cluster(), joining.client());
             }
         }
         MemberRecord record = state.member(node);
         if (record != null) {
-            return new Hello.Member(node, record.name(), record.cluster(), record.client());
+            return new AdmissionProtocol.Member(node, record.name(), record.cluster(), record.client());
         }
         return filed.get(node);
     }
@@ -52,7 +52,7 @@ final class AddressBook {
     /**
      * Returns the nodes to communicate with: the members, the joining nodes and, until this node is a voter, its seeds.
      */
-    List<Hello.Member> contacts(LogStatus status) {
+    List<AdmissionProtocol.Member> contacts(LogStatus status) {
         Set<NodeId> ids = new LinkedHashSet<>();
         boolean votes = false;
         for (LogStatus.Member member : status.members()) {
@@ -63,9 +63,9 @@ final class AddressBook {
             ids.addAll(filed.keySet());
         }
         MembershipRows.joining(tables).forEach(joining -> ids.add(joining.id()));
-        List<Hello.Member> contacts = new ArrayList<>();
+        List<AdmissionProtocol.Member> contacts = new ArrayList<>();
         for (NodeId id : ids) {
-            Hello.Member member = find(id);
+            AdmissionProtocol.Member member = find(id);
             if (member != null) {
                 contacts.add(member);
             }
@@ -74,9 +74,9 @@ final class AddressBook {
     }
 
     /** Converts the contacts to the transport's address book. */
-    Map<NodeId, NodeAddress> addresses(List<Hello.Member> contacts) {
+    Map<NodeId, NodeAddress> addresses(List<AdmissionProtocol.Member> contacts) {
         Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
-        for (Hello.Member member : contacts) {
+        for (AdmissionProtocol.Member member : contacts) {
             if (!member.id().equals(self)) {
                 book.put(member.id(), member.cluster());
             }

@@ -17,24 +17,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Heirs;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Questions;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.Witness;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.membership.CrashPoint;
 import org.trestle.cluster.membership.MembershipCommands;
+import org.trestle.cluster.membership.MembershipRecovery;
 import org.trestle.cluster.membership.MembershipRows;
-import org.trestle.cluster.membership.Recovery;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -46,19 +46,19 @@ public final class ClusterNode implements Cluster, Membership {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
 
     /** How long opening a stand-alone node waits for it to serve. */
-    private static final Duration ALONE = Duration.ofSeconds(5);
+    private static final Duration STANDALONE_START_TIMEOUT = Duration.ofSeconds(5);
 
     /** The interval at which a node that is not serving checks whether it is still a member. */
-    private static final Duration STANDING = Duration.ofSeconds(2);
+    private static final Duration MEMBERSHIP_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-    private final Parts parts;
+    private final NodeComponents parts;
     private final Tables declaredTables;
     private final NodeHost host;
     private final MembershipCommands commands;
     private final ExecutorService files;
     private volatile boolean closed;
 
-    private ClusterNode(Parts parts, NodeHost host, ExecutorService files, CrashPoint crashes) {
+    private ClusterNode(NodeComponents parts, NodeHost host, ExecutorService files, CrashPoint crashes) {
         this.parts = parts;
         this.declaredTables = parts.tables().declaredOnly();
         this.host = host;
@@ -82,7 +82,14 @@ public final class ClusterNode implements Cluster, Membership {
             Timers timers,
             LogEngine engine,
             MeterRegistry metrics) {
-        return open(settings, loop, timers, engine, metrics, new NettyLinks(loops, timers, metrics), CrashPoint.NONE);
+        return open(
+                settings,
+                loop,
+                timers,
+                engine,
+                metrics,
+                new NettyTransportFactory(loops, timers, metrics),
+                CrashPoint.NONE);
     }
 
     static CompletionStage<ClusterNode> open(
@@ -91,7 +98,7 @@ public final class ClusterNode implements Cluster, Membership {
             Timers timers,
             LogEngine engine,
             MeterRegistry metrics,
-            Links links,
+            TransportFactory links,
             CrashPoint crashes) {
         ExecutorService files = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "cluster-files-" + settings.name());
@@ -120,7 +127,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     private LogEngine.Start prepare() {
         try {
-            return Recovery.prepare(parts.settings().data(), parts.timers(), host.random());
+            return MembershipRecovery.prepare(parts.settings().data(), parts.timers(), host.random());
         } catch (IOException unusable) {
             throw new java.io.UncheckedIOException(unusable);
         }
@@ -129,12 +136,12 @@ public final class ClusterNode implements Cluster, Membership {
     private CompletionStage<ClusterNode> begin() {
         parts.serving().listen(serves -> {
             if (serves) {
-                parts.files().execute(this::keepAuthority);
+                parts.files().execute(this::replicateCa);
                 parts.files().execute(host::settled);
             }
         });
-        host.sayWhere();
-        watchStanding();
+        host.announceAddress();
+        scheduleMembershipCheck();
         CompletionStage<Void> resumed = commands.resume().exceptionally(failure -> {
             LOG.warn("{}", failure.getMessage());
             return null;
@@ -143,16 +150,18 @@ public final class ClusterNode implements Cluster, Membership {
         if (!alone) {
             return CompletableFuture.completedFuture(this);
         }
-        return host.serving(ALONE).handle((serves, late) -> this).thenCombine(resumed, (node, done) -> node);
+        return host.awaitServing(STANDALONE_START_TIMEOUT)
+                .handle((serves, late) -> this)
+                .thenCombine(resumed, (node, done) -> node);
     }
 
     /** Stores the CA that this node created in the replicated state, so that it survives this node. */
-    private void keepAuthority() {
-        if (!parts.places().founding()) {
+    private void replicateCa() {
+        if (!parts.places().isBootstrapping()) {
             return;
         }
         try {
-            byte[] authority = parts.places().founder();
+            byte[] authority = parts.places().bootstrapCa();
             parts.tables()
                     .commit(Change.of()
                             .put(MembershipRows.TABLE, MembershipRows.CA, authority, Change.ABSENT)
@@ -171,21 +180,21 @@ public final class ClusterNode implements Cluster, Membership {
 
     private void forgetFounder() {
         try {
-            parts.places().founded();
+            parts.places().finishBootstrap();
         } catch (IOException failure) {
             LOG.warn("cannot delete a file left from the first start: {}", failure.getMessage());
         }
     }
 
-    private void watchStanding() {
-        parts.timers().after(STANDING, () -> {
+    private void scheduleMembershipCheck() {
+        parts.timers().after(MEMBERSHIP_CHECK_INTERVAL, () -> {
             if (closed) {
                 return;
             }
             CompletionStage<Boolean> checked = serving() || host.others().isEmpty()
                     ? CompletableFuture.completedFuture(false)
-                    : host.sayWhere().thenCompose(said -> commands.checkStanding());
-            checked.whenComplete((done, failure) -> watchStanding());
+                    : host.announceAddress().thenCompose(output -> commands.checkRemoved());
+            checked.whenComplete((done, failure) -> scheduleMembershipCheck());
         });
     }
 
@@ -195,8 +204,8 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Heirs heirs() {
-        return parts.heirs();
+    public StandbyAssignment standbys() {
+        return parts.standbys();
     }
 
     @Override
@@ -225,8 +234,8 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Questions questions() {
-        return parts.questions();
+    public NodeRpc rpc() {
+        return parts.rpc();
     }
 
     @Override
@@ -235,8 +244,8 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public Subscription observe(Witness witness) {
-        return parts.witnesses().add(witness);
+    public Subscription observe(ClusterListener listener) {
+        return parts.listeners().add(listener);
     }
 
     @Override
@@ -245,13 +254,13 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public boolean mayAct() {
-        return host.mayAct();
+    public boolean hasValidLease() {
+        return host.hasValidLease();
     }
 
     @Override
-    public CompletionStage<Void> standAside(boolean on) {
-        return host.log().standAside(on);
+    public CompletionStage<Void> avoidLeadership(boolean on) {
+        return host.log().avoidLeadership(on);
     }
 
     @Override
@@ -280,9 +289,9 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public CompletionStage<Void> leave(
-            boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
-        return commands.leave(force, silence, progress);
+    public CompletionStage<Void> evacuate(
+            boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {
+        return commands.evacuate(force, stopServing, progress);
     }
 
     @Override
@@ -291,8 +300,8 @@ public final class ClusterNode implements Cluster, Membership {
     }
 
     @Override
-    public List<Former> former() {
-        return commands.former();
+    public List<RemovedNode> removedNodes() {
+        return commands.removedNodes();
     }
 
     @Override

@@ -40,7 +40,7 @@ public record ClusterSettings(
         if (lease.compareTo(tuning.election()) < 0) {
             throw new IllegalArgumentException("the lease must not be shorter than the election time-out");
         }
-        tuning = tuning.within(lease);
+        tuning = tuning.forLease(lease);
     }
 
     /** Creates settings with the default tuning and lease. */

@@ -14,26 +14,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.bus.HeldFrames;
+import org.trestle.cluster.bus.HeldFrameStore;
 import org.trestle.cluster.bus.TransportBus;
 import org.trestle.cluster.liveness.Lease;
 import org.trestle.cluster.liveness.Liveness;
-import org.trestle.cluster.log.LastWord;
+import org.trestle.cluster.log.DiskFullNotice;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.membership.Book;
-import org.trestle.cluster.membership.Compare;
-import org.trestle.cluster.membership.Hello;
-import org.trestle.cluster.membership.JoinRequests;
+import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.MemberListFile;
+import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.membership.MembershipRequestHandler;
 import org.trestle.cluster.membership.MembershipRows;
-import org.trestle.cluster.membership.Places;
-import org.trestle.cluster.membership.Trust;
+import org.trestle.cluster.membership.TableDiffProtocol;
+import org.trestle.cluster.membership.TrustBundleStore;
 import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.Memory;
 import org.trestle.cluster.state.NodeListener;
+import org.trestle.cluster.state.StateMemory;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -45,29 +45,34 @@ final class LocalMember {
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.node.Life");
 
     /** Limits how long an unresponsive peer can delay this node's shutdown. */
-    private static final Duration PARTING = Duration.ofSeconds(1);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-    private final Parts parts;
+    private final NodeComponents parts;
     private final NodeIdentity identity;
-    private final Links.Link link;
+    private final TransportFactory.Link link;
     private final ReplicatedLog log;
     private final AddressBook book;
     private final boolean joining;
-    private final MemberViews members;
+    private final LogMemberView members;
     private final Liveness liveness;
     private final TransportBus bus;
-    private final HeldFrames held;
-    private final LeaderWatch leaders;
+    private final HeldFrameStore held;
+    private final LeaderTracker leaders;
     private final NodeAnnouncer announcer;
     private final StateAlarm alarm;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile List<LogStatus.Member> configuration = List.of();
     private volatile boolean closed;
-    private List<Hello.Member> known = List.of();
+    private List<AdmissionProtocol.Member> known = List.of();
 
     private LocalMember(
-            Parts parts, NodeIdentity identity, Links.Link link, ReplicatedLog log, AddressBook book, boolean joining) {
+            NodeComponents parts,
+            NodeIdentity identity,
+            TransportFactory.Link link,
+            ReplicatedLog log,
+            AddressBook book,
+            boolean joining) {
         this.parts = parts;
         this.identity = identity;
         this.link = link;
@@ -77,14 +82,14 @@ final class LocalMember {
         ClusterSettings settings = parts.settings();
         PeerTransport transport = link.transport();
         alarm = new StateAlarm(parts.state()::use);
-        members = new MemberViews(identity.node(), log, parts.state());
+        members = new LogMemberView(identity.node(), log, parts.state());
         MemberRecord record = new MemberRecord(identity.node(), settings.name(), settings.cluster(), settings.client());
         Lease lease = settings.lease().equals(Lease.LAN.lease()) ? Lease.LAN : Lease.of(settings.lease());
-        long bears = Memory.admitted(Runtime.getRuntime().maxMemory());
+        long stateLimit = StateMemory.stateLimit(Runtime.getRuntime().maxMemory());
         announcer = new NodeAnnouncer(
                 parts.nodes(),
                 parts.tables(),
-                () -> parts.state().bears(identity.node(), bears),
+                () -> parts.state().memberRowsChange(identity.node(), stateLimit),
                 parts.state()::level,
                 record);
         EventLoop control = parts.links().control();
@@ -97,7 +102,7 @@ final class LocalMember {
                 parts.timers().on(control),
                 control,
                 parts.loop());
-        leaders = new LeaderWatch(parts.timers(), identity.node(), liveness::stoodStill, parts.witnesses()::elected);
+        leaders = new LeaderTracker(parts.timers(), identity.node(), liveness::wasPaused, parts.listeners()::elected);
         bus = new TransportBus(
                 transport,
                 members,
@@ -105,69 +110,70 @@ final class LocalMember {
                 parts.state()::appliedIndex,
                 parts.timers(),
                 parts.metrics());
-        held = new HeldFrames(parts.places().present);
+        held = new HeldFrameStore(parts.places().current);
         bus.resume(held, parts.files());
         parts.bus().follow(bus);
-        parts.questions().follow(transport);
+        parts.rpc().follow(transport);
         subscriptions.add(liveness.onServing(parts.serving()::set));
-        subscriptions.add(liveness.onServing(now -> bus.look()));
+        subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
         subscriptions.add(log.onChange(this::changed));
-        Testimony testimony =
-                new Testimony(identity.node(), settings.name(), parts.state(), liveness, parts.witnesses());
-        LastWord.hear(transport, testimony::diskFull);
-        subscriptions.add(liveness.onServing(testimony::serving));
-        subscriptions.add(parts.state().onNodes(testimony));
+        MemberEventReporter reporter =
+                new MemberEventReporter(identity.node(), settings.name(), parts.state(), liveness, parts.listeners());
+        DiskFullNotice.onReceived(transport, reporter::diskFull);
+        subscriptions.add(liveness.onServing(reporter::serving));
+        subscriptions.add(parts.state().onNodes(reporter));
         subscriptions.add(parts.tables().watch(MembershipRows.TABLE, (before, after) -> refresh()));
         subscriptions.add(parts.state().onNodes(new NodeListener() {
             @Override
             public void up(MemberRecord member, long epoch) {
                 refresh();
-                bus.look();
+                bus.checkEpochs();
             }
 
             @Override
             public void lost(MemberRecord member, long index) {
-                bus.look();
+                bus.checkEpochs();
             }
 
             @Override
             public void gone(NodeId node) {
                 refresh();
-                bus.look();
+                bus.checkEpochs();
             }
         }));
         refresh();
     }
 
     /** Opens the membership stored in the current directory. */
-    static CompletionStage<LocalMember> open(Parts parts, JoinRequests requests, LogEngine.Start how) {
-        Places places = parts.places();
+    static CompletionStage<LocalMember> open(
+            NodeComponents parts, MembershipRequestHandler requests, LogEngine.Start how) {
+        MembershipDirectories places = parts.places();
         NodeIdentity identity;
         AddressBook book;
         LogEngine.Start start;
         try {
-            identity = NodeIdentity.load(places.present);
-            book = new AddressBook(identity.node(), parts.state(), parts.tables(), Book.read(places.present));
+            identity = NodeIdentity.load(places.current);
+            book = new AddressBook(identity.node(), parts.state(), parts.tables(), MemberListFile.read(places.current));
             if (how == LogEngine.Start.JOIN) {
                 start = how;
             } else {
-                start = places.founding() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+                start = places.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
             }
         } catch (IOException unusable) {
             return CompletableFuture.failedFuture(unusable);
         }
         return parts.links()
-                .listen(identity, parts.settings().bind(), new GuestQuestions(requests, parts.trust()))
+                .listen(identity, parts.settings().bind(), new JoinDispatcher(requests, parts.trust()))
                 .thenCompose(link -> {
                     PeerTransport transport = link.transport();
-                    transport.handle(JoinRequests.RELAY, (from, body) -> requests.relayed(body));
-                    transport.handle(JoinRequests.REMOVE, (from, body) -> requests.remove(from));
-                    transport.handle(JoinRequests.MOVED, requests::moved);
+                    transport.handle(MembershipRequestHandler.RELAY, (from, body) -> requests.relayed(body));
+                    transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
+                    transport.handle(MembershipRequestHandler.MOVED, requests::moved);
                     transport.addresses(book.addresses(book.contacts(NoLog.INSTANCE.status())));
                     return parts.engine()
                             .open(
                                     identity.node(),
-                                    places.present.resolve("log"),
+                                    places.current.resolve("log"),
                                     start,
                                     transport,
                                     parts.state(),
@@ -183,8 +189,8 @@ final class LocalMember {
 
     /** Runs after every applied batch, so it must be cheap if the members have not changed. */
     private void changed(LogStatus status) {
-        leaders.see(status, liveness::sinceHeard);
-        alarm.look();
+        leaders.update(status, liveness::sinceHeard);
+        alarm.check();
         if (!status.members().equals(configuration)) {
             configuration = status.members();
             refresh();
@@ -204,7 +210,7 @@ final class LocalMember {
     private void refreshNow() {
         refreshing.set(false);
         LogStatus status = log.status();
-        List<Hello.Member> contacts = book.contacts(status);
+        List<AdmissionProtocol.Member> contacts = book.contacts(status);
         if (closed || contacts.equals(known)) {
             return;
         }
@@ -215,12 +221,12 @@ final class LocalMember {
         }
     }
 
-    private void file(List<Hello.Member> contacts) {
+    private void file(List<AdmissionProtocol.Member> contacts) {
         if (closed) {
             return; // the directory may belong to another membership by now
         }
         try {
-            Book.write(parts.places().present, contacts);
+            MemberListFile.write(parts.places().current, contacts);
         } catch (IOException failure) {
             LOG.warn("the list of members was not written, the old one stays: {}", failure.getMessage());
         }
@@ -254,8 +260,8 @@ final class LocalMember {
     }
 
     /** Returns whether the other members may have an outdated name or address for this node. */
-    boolean moved(Hello.Member now) {
-        Hello.@Nullable Member known = book.find(identity.node());
+    boolean moved(AdmissionProtocol.Member now) {
+        AdmissionProtocol.@Nullable Member known = book.find(identity.node());
         return known != null && !known.equals(now);
     }
 
@@ -265,12 +271,12 @@ final class LocalMember {
     }
 
     /** Returns why this node and its cluster reject each other, or an empty string if they do not. */
-    String complaint() {
-        String clock = link.transport().complaint();
-        return clock == null ? announcer.complaint() : clock;
+    String problem() {
+        String clock = link.transport().trustProblem();
+        return clock == null ? announcer.rejection() : clock;
     }
 
-    LeaderWatch leaders() {
+    LeaderTracker leaders() {
         return leaders;
     }
 
@@ -281,14 +287,14 @@ final class LocalMember {
     /** Waits for frames in flight to be acknowledged, fences the node, and stops it. The state is empty afterwards. */
     CompletionStage<Void> close() {
         closed = true;
-        return bus.settled(PARTING).thenComposeAsync(settled -> stop(), parts.loop());
+        return bus.settled(DRAIN_TIMEOUT).thenComposeAsync(settled -> stop(), parts.loop());
     }
 
     private CompletionStage<Void> stop() {
         subscriptions.forEach(Subscription::close);
         parts.loop().execute(() -> parts.serving().set(false));
         liveness.close();
-        parts.questions().follow(null);
+        parts.rpc().follow(null);
         // The bus holds the stanzas that the log could no longer accept, so it is closed after the log.
         return log.close()
                 .handle((closed, failure) -> bus.close(held, parts.files()))
@@ -302,23 +308,28 @@ final class LocalMember {
     }
 
     /** Dispatches the requests of joining nodes. */
-    private record GuestQuestions(JoinRequests requests, Trust trust) implements Links.Reception {
+    private record JoinDispatcher(MembershipRequestHandler requests, TrustBundleStore trust)
+            implements TransportFactory.JoinHandler {
         @Override
         public List<String> subjects() {
-            return List.of(Hello.SUBJECT, Compare.SUBJECT, JoinRequests.STANDING, JoinRequests.CLUSTERED);
+            return List.of(
+                    AdmissionProtocol.SUBJECT,
+                    TableDiffProtocol.SUBJECT,
+                    MembershipRequestHandler.STANDING,
+                    MembershipRequestHandler.CLUSTERED);
         }
 
         @Override
         public boolean open() {
-            return requests.expectsGuests();
+            return requests.expectsNonMembers();
         }
 
         @Override
         public CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted) {
             return switch (subject) {
-                case Hello.SUBJECT -> requests.hello(body, binding, trusted);
-                case Compare.SUBJECT -> requests.compare(body, binding, trusted);
-                case JoinRequests.CLUSTERED -> requests.clustered(trusted);
+                case AdmissionProtocol.SUBJECT -> requests.hello(body, binding, trusted);
+                case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
+                case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
                 default -> requests.standing(body);
             };
         }

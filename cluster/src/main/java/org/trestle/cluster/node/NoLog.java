@@ -55,7 +55,7 @@ final class NoLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletionStage<Void> handOver() {
+    public CompletionStage<Void> transferLeadership() {
         return none();
     }
 

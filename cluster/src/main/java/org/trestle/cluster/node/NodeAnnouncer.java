@@ -14,13 +14,13 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.liveness.LivenessCommands;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.StateNodes;
+import org.trestle.cluster.state.NodeCommands;
 
 /** Announces this node with its currently configured name and addresses, and records its state limit. */
 final class NodeAnnouncer implements LivenessCommands {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAnnouncer.class);
 
-    private final StateNodes nodes;
+    private final NodeCommands nodes;
     private final Tables tables;
     private final Supplier<@Nullable Change> memory;
     private final MemberRecord self;
@@ -29,11 +29,15 @@ final class NodeAnnouncer implements LivenessCommands {
     /** Whether this process has had an epoch, and therefore holds the sessions that the directory lists for this node. */
     private volatile boolean hasAnnounced;
 
-    private volatile String complaint = "";
+    private volatile String rejection = "";
 
     /** {@code memory} supplies the change to commit before this node counts as up, or null if there is none. */
     NodeAnnouncer(
-            StateNodes nodes, Tables tables, Supplier<@Nullable Change> memory, IntSupplier level, MemberRecord self) {
+            NodeCommands nodes,
+            Tables tables,
+            Supplier<@Nullable Change> memory,
+            IntSupplier level,
+            MemberRecord self) {
         this.level = level;
         this.nodes = nodes;
         this.tables = tables;
@@ -44,29 +48,29 @@ final class NodeAnnouncer implements LivenessCommands {
     @Override
     public CompletionStage<Long> announce() {
         Change change = memory.get();
-        CompletionStage<?> said = change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
-        return said.thenCompose(done -> beginEpoch()).thenCompose(result -> {
+        CompletionStage<?> recorded = change == null ? CompletableFuture.completedFuture(null) : tables.commit(change);
+        return recorded.thenCompose(done -> beginEpoch()).thenCompose(result -> {
             if (result.done()) {
                 hasAnnounced = true;
-                complaint = "";
+                rejection = "";
                 return CompletableFuture.completedFuture(result.index());
             }
-            String words = switch (result.verdict()) {
+            String reason = switch (result.verdict()) {
                 case ADDRESS_TAKEN ->
                     "node " + result.detail() + " has the address " + self.cluster()
                             + " and is up: give one of the two another address";
                 case REMOVED -> "this node was removed from the cluster";
                 default -> result.detail();
             };
-            if (!words.equals(complaint)) {
-                complaint = words;
-                LOG.warn("the cluster rejected this node's announcement: {}", words);
+            if (!reason.equals(rejection)) {
+                rejection = reason;
+                LOG.warn("the cluster rejected this node's announcement: {}", reason);
             }
-            return CompletableFuture.failedFuture(new ClusterUnavailableException(words));
+            return CompletableFuture.failedFuture(new ClusterUnavailableException(reason));
         });
     }
 
-    private CompletionStage<StateNodes.Result> beginEpoch() {
+    private CompletionStage<NodeCommands.Result> beginEpoch() {
         return hasAnnounced && level.getAsInt() >= Cluster.RESOURCE_LIMITS ? nodes.recovered(self) : nodes.up(self);
     }
 
@@ -76,7 +80,7 @@ final class NodeAnnouncer implements LivenessCommands {
     }
 
     /** Why the last announcement was refused; empty when it was not. */
-    String complaint() {
-        return complaint;
+    String rejection() {
+        return rejection;
     }
 }

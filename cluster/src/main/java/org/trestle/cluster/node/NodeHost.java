@@ -27,19 +27,19 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.membership.AdmissionProtocol;
 import org.trestle.cluster.membership.CrashPoint;
-import org.trestle.cluster.membership.Hello;
-import org.trestle.cluster.membership.Host;
-import org.trestle.cluster.membership.JoinRequests;
+import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.membership.MembershipHost;
+import org.trestle.cluster.membership.MembershipRequestHandler;
 import org.trestle.cluster.membership.MembershipRows;
-import org.trestle.cluster.membership.Places;
-import org.trestle.cluster.membership.Trust;
+import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
-import org.trestle.cluster.state.Everywhere;
+import org.trestle.cluster.state.NodeCommands;
+import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateHeirs;
 import org.trestle.cluster.state.StateMeters;
-import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
@@ -48,18 +48,18 @@ import org.trestle.cluster.transport.TlsCredential;
  * The node as seen by the membership procedures. It holds one membership at a time, and the components that outlive
  * memberships.
  */
-final class NodeHost implements Host {
-    private static final Duration ANSWER = Duration.ofSeconds(10);
+final class NodeHost implements MembershipHost {
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Parts parts;
-    private final JoinRequests requests;
+    private final NodeComponents parts;
+    private final MembershipRequestHandler requests;
     private final Directory directory;
     private final SecureRandom random = new SecureRandom();
     private volatile Supplier<@Nullable TlsCredential> services = () -> null;
     private volatile @Nullable LocalMember present;
     private volatile @Nullable NodeId last;
     private volatile @Nullable String notice;
-    private volatile @Nullable Salvage salvage;
+    private volatile @Nullable LogSalvager salvage;
 
     NodeHost(
             ClusterSettings settings,
@@ -67,17 +67,17 @@ final class NodeHost implements Host {
             Timers timers,
             LogEngine engine,
             MeterRegistry metrics,
-            Links links,
+            TransportFactory links,
             Executor files,
             CrashPoint crashes) {
         ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
         StateTables tables = new StateTables(state, this::log, this::everywhere);
         metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
         metrics.gauge("cluster.state.limit", state, now -> now.use().limit());
-        requests = new JoinRequests(this, crashes);
-        parts = new Parts(
+        requests = new MembershipRequestHandler(this, crashes);
+        parts = new NodeComponents(
                 settings,
-                new Places(settings.data()),
+                new MembershipDirectories(settings.data()),
                 engine,
                 links,
                 timers,
@@ -86,28 +86,28 @@ final class NodeHost implements Host {
                 metrics,
                 state,
                 tables,
-                new StateNodes(this::log),
-                new StateHeirs(state, tables, this::self),
-                new Trust(tables, () -> services.get(), this::credential),
-                new LiveBus(),
-                new LiveQuestions(),
-                new ServingBoard(loop),
-                new Witnesses());
+                new NodeCommands(this::log),
+                new StandbySelector(state, tables, this::self),
+                new TrustBundleStore(tables, () -> services.get(), this::credential),
+                new DelegatingBus(),
+                new DelegatingRpc(),
+                new ServingState(loop),
+                new ClusterListeners());
         StateMeters.register(state, metrics, parts.serving()::serving);
-        directory = new StateDirectory(state, this::log, this::self, new Everywhere() {
+        directory = new StateDirectory(state, this::log, this::self, new ApplyBarrier() {
             @Override
-            public CompletionStage<Void> everywhere(long index) {
+            public CompletionStage<Void> awaitAppliedEverywhere(long index) {
                 return NodeHost.this.everywhere(index);
             }
 
             @Override
-            public CompletionStage<Void> everywhere(long index, NodeId owner) {
-                return whileMember(now -> now.liveness().everywhere(index, owner));
+            public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+                return whileMember(now -> now.liveness().awaitAppliedEverywhere(index, owner));
             }
         });
     }
 
-    Parts parts() {
+    NodeComponents parts() {
         return parts;
     }
 
@@ -124,13 +124,13 @@ final class NodeHost implements Host {
         services = certificate;
     }
 
-    boolean mayAct() {
+    boolean hasValidLease() {
         LocalMember now = present;
         return now != null && now.liveness().serving();
     }
 
     private CompletionStage<Void> everywhere(long index) {
-        return whileMember(now -> now.liveness().everywhere(index));
+        return whileMember(now -> now.liveness().awaitAppliedEverywhere(index));
     }
 
     private CompletionStage<Void> whileMember(Function<LocalMember, CompletionStage<Void>> task) {
@@ -156,7 +156,7 @@ final class NodeHost implements Host {
     }
 
     @Override
-    public String authority() {
+    public String caFingerprint() {
         LocalMember now = present;
         return now == null ? "" : now.authority();
     }
@@ -217,7 +217,7 @@ final class NodeHost implements Host {
         LocalMember now = present;
         return now == null
                 ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node is changing its cluster"))
-                : now.transport().request(member, subject, body, ANSWER);
+                : now.transport().request(member, subject, body, REQUEST_TIMEOUT);
     }
 
     @Override
@@ -226,7 +226,7 @@ final class NodeHost implements Host {
     }
 
     @Override
-    public CompletionStage<Void> serving(Duration patience) {
+    public CompletionStage<Void> awaitServing(Duration timeout) {
         CompletableFuture<Void> serves = new CompletableFuture<>();
         Subscription listening = parts.serving().listen(now -> {
             if (now) {
@@ -235,9 +235,9 @@ final class NodeHost implements Host {
         });
         Timers.Timer timer = parts.timers()
                 .after(
-                        patience,
+                        timeout,
                         () -> serves.completeExceptionally(
-                                new TimeoutException("this node does not serve after " + patience.toSeconds() + " s")));
+                                new TimeoutException("this node does not serve after " + timeout.toSeconds() + " s")));
         return serves.whenComplete((done, late) -> {
             timer.cancel();
             listening.close();
@@ -245,10 +245,10 @@ final class NodeHost implements Host {
     }
 
     @Override
-    public CompletionStage<Void> salvage() {
+    public CompletionStage<Void> recoverFromLocalLog() {
         return stop().thenComposeAsync(
                         stopped -> {
-                            Salvage reading = new Salvage(parts, self());
+                            LogSalvager reading = new LogSalvager(parts, self());
                             salvage = reading;
                             return reading.read();
                         },
@@ -257,7 +257,7 @@ final class NodeHost implements Host {
 
     @Override
     public CompletionStage<Void> stop() {
-        Salvage reading = salvage;
+        LogSalvager reading = salvage;
         salvage = null;
         if (reading != null) {
             return reading.close();
@@ -293,18 +293,19 @@ final class NodeHost implements Host {
     /**
      * Sends this node's new address to the other members if theirs is outdated. Completes even if none is reachable.
      */
-    CompletionStage<Void> sayWhere() {
+    CompletionStage<Void> announceAddress() {
         LocalMember now = present;
-        Hello.Member me = new Hello.Member(self(), name(), cluster(), client());
+        AdmissionProtocol.Member me = new AdmissionProtocol.Member(self(), name(), cluster(), client());
         if (now == null || !now.moved(me)) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletionStage<byte[]> said =
+        CompletionStage<byte[]> sent =
                 CompletableFuture.failedFuture(new ClusterUnavailableException("no other member to notify"));
         for (NodeId other : others()) {
-            said = said.exceptionallyCompose(failure -> ask(other, JoinRequests.MOVED, JoinRequests.moved(me)));
+            sent = sent.exceptionallyCompose(
+                    failure -> ask(other, MembershipRequestHandler.MOVED, MembershipRequestHandler.moved(me)));
         }
-        return said.handle((heard, failure) -> null);
+        return sent.handle((heard, failure) -> null);
     }
 
     /** Deletes this node's provisional address rows. Once it serves, its announcement in the log has the addresses. */
@@ -316,7 +317,7 @@ final class NodeHost implements Host {
     }
 
     @Override
-    public void notice(@Nullable String words) {
-        notice = words;
+    public void notice(@Nullable String message) {
+        notice = message;
     }
 }

@@ -3,22 +3,22 @@ package org.trestle.cluster.node;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.api.StateUsage;
 
 /** Logs once when the replicated state is nearly full, and again when it has room. Single-threaded. */
 final class StateAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(StateAlarm.class);
 
-    private final Supplier<StateUse> state;
+    private final Supplier<StateUsage> state;
     private boolean raised;
 
-    StateAlarm(Supplier<StateUse> state) {
+    StateAlarm(Supplier<StateUsage> state) {
         this.state = state;
     }
 
     /** Called after every applied batch. */
-    void look() {
-        StateUse use = state.get();
+    void check() {
+        StateUsage use = state.get();
         if (use.alarm() == raised) {
             return;
         }
@@ -28,9 +28,9 @@ final class StateAlarm {
                     "the replicated state is nearly full: {}. Once it is full, changes that add data are "
                             + "refused; give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx...) or remove what is "
                             + "not needed",
-                    use.words());
+                    use.summary());
         } else {
-            LOG.info("there is room in the replicated state again: {}", use.words());
+            LOG.info("there is room in the replicated state again: {}", use.summary());
         }
     }
 }

@@ -17,7 +17,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.LogStatus;
-import org.trestle.cluster.membership.Hello;
+import org.trestle.cluster.membership.AdmissionProtocol;
 import org.trestle.cluster.membership.MembershipRows;
 
 /** Builds the cluster status from this node's current knowledge, also when it has no quorum. */
@@ -29,7 +29,7 @@ final class StatusView {
 
     private StatusView() {}
 
-    static ClusterStatus of(Parts parts, @Nullable LocalMember present, NodeId self, @Nullable String notice) {
+    static ClusterStatus of(NodeComponents parts, @Nullable LocalMember present, NodeId self, @Nullable String notice) {
         if (present == null) {
             Peer alone = self(parts, self, false);
             return new ClusterStatus(self, false, Role.JOINING, 0, null, null, null, 0, List.of(alone), notice, null);
@@ -47,11 +47,11 @@ final class StatusView {
                 present.leaders().at(),
                 log.commitIndex(),
                 peers,
-                notice != null || present.complaint().isEmpty() ? notice : present.complaint(),
+                notice != null || present.problem().isEmpty() ? notice : present.problem(),
                 parts.state().use());
     }
 
-    private static Role role(Parts parts, LocalMember present, LogStatus log, NodeId self) {
+    private static Role role(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
         boolean votes = log.members().stream().anyMatch(member -> member.id().equals(self) && member.voting());
         if (present.joining() && !votes) {
             return Role.JOINING;
@@ -65,7 +65,7 @@ final class StatusView {
         return log.leader() == null ? Role.CANDIDATE : Role.FOLLOWER;
     }
 
-    private static List<Peer> peers(Parts parts, LocalMember present, LogStatus log, NodeId self) {
+    private static List<Peer> peers(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
         if (!votes.getOrDefault(self, false)) {
@@ -79,13 +79,13 @@ final class StatusView {
         return peers;
     }
 
-    private static Peer self(Parts parts, NodeId self, boolean voting) {
+    private static Peer self(NodeComponents parts, NodeId self, boolean voting) {
         ClusterSettings settings = parts.settings();
         return new Peer(self, settings.name(), settings.cluster(), settings.client(), voting, true, Duration.ZERO);
     }
 
     private static Peer peer(LocalMember present, NodeId id, boolean voting) {
-        Hello.@Nullable Member member = present.book().find(id);
+        AdmissionProtocol.@Nullable Member member = present.book().find(id);
         Liveness liveness = present.liveness();
         boolean up = liveness.up(id);
         Duration heard = liveness.sinceHeard(id);

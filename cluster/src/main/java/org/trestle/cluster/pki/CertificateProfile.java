@@ -30,7 +30,7 @@ import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.transport.ClockWatch;
+import org.trestle.cluster.transport.ClockSkewDetector;
 import org.trestle.cluster.transport.NodeName;
 
 /**
@@ -38,10 +38,10 @@ import org.trestle.cluster.transport.NodeName;
  * client authentication.
  */
 final class CertificateProfile {
-    static final Duration CA_LIFE = Duration.ofDays(20 * 365);
-    static final Duration NODE_LIFE = Duration.ofDays(10 * 365);
+    static final Duration CA_VALIDITY = Duration.ofDays(20 * 365);
+    static final Duration NODE_VALIDITY = Duration.ofDays(10 * 365);
     /** Certificates are backdated by this much to tolerate clock skew between nodes. */
-    static final Duration CLOCK_SKEW = ClockWatch.EARLY;
+    static final Duration CLOCK_SKEW = ClockSkewDetector.BACKDATING;
 
     private static final int URI_NAME = GeneralName.uniformResourceIdentifier;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -66,13 +66,13 @@ final class CertificateProfile {
         }
     }
 
-    static X509Certificate authority(KeyPair keys, String name, Instant now) {
+    static X509Certificate caCertificate(KeyPair keys, String name, Instant now) {
         X500Name subject = new X500Name("CN=" + name);
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 subject,
                 serial(),
                 Date.from(now.minus(CLOCK_SKEW)),
-                Date.from(now.plus(CA_LIFE)),
+                Date.from(now.plus(CA_VALIDITY)),
                 subject,
                 keys.getPublic());
         try {
@@ -83,12 +83,17 @@ final class CertificateProfile {
         } catch (CertIOException impossible) {
             throw new IllegalStateException("cannot encode the certificate extensions", impossible);
         }
-        return built(builder, keys.getPrivate());
+        return sign(builder, keys.getPrivate());
     }
 
     static X509Certificate node(X509Certificate issuer, PrivateKey issuerKey, NodeId node, PublicKey key, Instant now) {
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
-                issuer, serial(), Date.from(now.minus(CLOCK_SKEW)), Date.from(now.plus(NODE_LIFE)), subject(node), key);
+                issuer,
+                serial(),
+                Date.from(now.minus(CLOCK_SKEW)),
+                Date.from(now.plus(NODE_VALIDITY)),
+                subject(node),
+                key);
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
             builder.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature));
@@ -106,7 +111,7 @@ final class CertificateProfile {
         } catch (CertIOException impossible) {
             throw new IllegalStateException("cannot encode the certificate extensions", impossible);
         }
-        return built(builder, issuerKey);
+        return sign(builder, issuerKey);
     }
 
     static X500Name subject(NodeId node) {
@@ -114,7 +119,7 @@ final class CertificateProfile {
     }
 
     /** Returns whether {@code key} is the private key of {@code certificate}. */
-    static boolean belong(PrivateKey key, X509Certificate certificate) {
+    static boolean keyMatches(PrivateKey key, X509Certificate certificate) {
         try {
             byte[] probe = new byte[32];
             RANDOM.nextBytes(probe);
@@ -139,7 +144,7 @@ final class CertificateProfile {
         }
     }
 
-    private static X509Certificate built(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
             return Pem.certificate(builder.build(signer(key)).getEncoded(), "a new certificate");
         } catch (IOException impossible) {

@@ -36,7 +36,7 @@ public final class ClusterCa {
         // same name.
         byte[] digest = CertificateFingerprint.sha256().digest(keys.getPublic().getEncoded());
         String name = "Trestle cluster " + HexFormat.of().formatHex(digest, 0, 6);
-        return new ClusterCa(keys.getPrivate(), CertificateProfile.authority(keys, name, now));
+        return new ClusterCa(keys.getPrivate(), CertificateProfile.caCertificate(keys, name, now));
     }
 
     /** Parses the output of {@link #encode}. Fails if the key does not match the certificate. */
@@ -44,7 +44,7 @@ public final class ClusterCa {
         String what = "the cluster's CA";
         PrivateKey key = Pem.ecKey(Pem.text(pem), what);
         X509Certificate certificate = Pem.certificates(Pem.text(pem), what).get(0);
-        if (!CertificateProfile.belong(key, certificate)) {
+        if (!CertificateProfile.keyMatches(key, certificate)) {
             throw new IOException("the key and the certificate of the cluster's CA do not belong together");
         }
         return new ClusterCa(key, certificate);
@@ -80,17 +80,17 @@ public final class ClusterCa {
      * the private key.
      */
     public byte[] issue(NodeId node, byte[] request, Instant now) throws IOException {
-        PublicKey asked = provenKey(Pem.one(Pem.text(request), Pem.REQUEST, "the certificate request"));
-        return Pem.encode(Pem.object(issue(node, asked, now))).getBytes(StandardCharsets.US_ASCII);
+        PublicKey requestedKey = verifiedKey(Pem.one(Pem.text(request), Pem.REQUEST, "the certificate request"));
+        return Pem.encode(Pem.object(issue(node, requestedKey, now))).getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static PublicKey provenKey(byte[] request) throws IOException {
-        PublicKey asked;
+    private static PublicKey verifiedKey(byte[] request) throws IOException {
+        PublicKey requestedKey;
         boolean proven;
         try {
             JcaPKCS10CertificationRequest decoded = new JcaPKCS10CertificationRequest(request);
-            asked = decoded.getPublicKey();
-            proven = decoded.isSignatureValid(new JcaContentVerifierProviderBuilder().build(asked));
+            requestedKey = decoded.getPublicKey();
+            proven = decoded.isSignatureValid(new JcaContentVerifierProviderBuilder().build(requestedKey));
         } catch (IOException // the decoder also throws several kinds of unchecked exceptions for malformed input
                 | OperatorCreationException
                 | PKCSException
@@ -98,13 +98,14 @@ public final class ClusterCa {
                 | RuntimeException malformed) {
             throw new IOException("the certificate request cannot be read: " + malformed.getMessage(), malformed);
         }
-        if (!"EC".equals(asked.getAlgorithm())) {
-            throw new IOException("the certificate request has a key of kind " + asked.getAlgorithm() + ", not EC");
+        if (!"EC".equals(requestedKey.getAlgorithm())) {
+            throw new IOException(
+                    "the certificate request has a key of kind " + requestedKey.getAlgorithm() + ", not EC");
         }
         if (!proven) {
             throw new IOException("the certificate request is not signed with its own key");
         }
-        return asked;
+        return requestedKey;
     }
 
     @Override

@@ -22,16 +22,16 @@ public final class InviteToken {
     private static final int FINGERPRINT_BYTES = 32;
     private static final int CHECK_BYTES = 4;
     private static final int BODY_BYTES = 1 + ID_BYTES + SECRET_BYTES + FINGERPRINT_BYTES;
-    private static final String AGAIN = "; copy the whole line again, or print a new one with \"xmpp cluster invite\"";
+    private static final String REMEDY = "; copy the whole line again, or print a new one with \"xmpp cluster invite\"";
 
     private final String id;
     private final byte[] secret;
-    private final String authority;
+    private final String caFingerprint;
 
-    private InviteToken(String id, byte[] secret, String authority) {
+    private InviteToken(String id, byte[] secret, String caFingerprint) {
         this.id = id;
         this.secret = secret;
-        this.authority = authority;
+        this.caFingerprint = caFingerprint;
     }
 
     /** Creates an invitation to the cluster whose CA has this {@link ClusterCa#fingerprint}. */
@@ -54,14 +54,14 @@ public final class InviteToken {
         if (bytes == null) {
             throw damaged("it contains an invalid character or is truncated");
         }
-        if (bytes.length > 0 && bytes[0] != VERSION && sound(bytes)) {
+        if (bytes.length > 0 && bytes[0] != VERSION && hasValidChecksum(bytes)) {
             throw new IllegalArgumentException("the token was made by another release (format " + bytes[0]
                     + "); make it on a node of this release");
         }
         if (bytes.length != BODY_BYTES + CHECK_BYTES) {
             throw damaged("it is too " + (bytes.length < BODY_BYTES + CHECK_BYTES ? "short" : "long"));
         }
-        if (!sound(bytes)) {
+        if (!hasValidChecksum(bytes)) {
             throw damaged("a character is wrong");
         }
         ByteBuffer body = ByteBuffer.wrap(bytes, 1, BODY_BYTES - 1);
@@ -72,7 +72,7 @@ public final class InviteToken {
     }
 
     private static IllegalArgumentException damaged(String how) {
-        return new IllegalArgumentException("the token is damaged: " + how + AGAIN);
+        return new IllegalArgumentException("the token is damaged: " + how + REMEDY);
     }
 
     private static byte[] take(ByteBuffer from, int length) {
@@ -81,15 +81,15 @@ public final class InviteToken {
         return taken;
     }
 
-    private static boolean sound(byte[] bytes) {
+    private static boolean hasValidChecksum(byte[] bytes) {
         if (bytes.length <= CHECK_BYTES) {
             return false;
         }
         byte[] body = Arrays.copyOf(bytes, bytes.length - CHECK_BYTES);
-        return MessageDigest.isEqual(check(body), Arrays.copyOfRange(bytes, body.length, bytes.length));
+        return MessageDigest.isEqual(checksum(body), Arrays.copyOfRange(bytes, body.length, bytes.length));
     }
 
-    private static byte[] check(byte[] body) {
+    private static byte[] checksum(byte[] body) {
         return Arrays.copyOf(CertificateFingerprint.sha256().digest(body), CHECK_BYTES);
     }
 
@@ -99,8 +99,8 @@ public final class InviteToken {
     }
 
     /** Returns the {@link CertificateFingerprint} of the inviting cluster's CA. */
-    public String authority() {
-        return authority;
+    public String caFingerprint() {
+        return caFingerprint;
     }
 
     /** Returns the text for the operator. It is a secret until the invitation expires. */
@@ -109,10 +109,10 @@ public final class InviteToken {
                 .put(VERSION)
                 .put(HexFormat.of().parseHex(id))
                 .put(secret)
-                .put(HexFormat.of().parseHex(authority))
+                .put(HexFormat.of().parseHex(caFingerprint))
                 .array();
         byte[] whole = Arrays.copyOf(body, BODY_BYTES + CHECK_BYTES);
-        System.arraycopy(check(body), 0, whole, BODY_BYTES, CHECK_BYTES);
+        System.arraycopy(checksum(body), 0, whole, BODY_BYTES, CHECK_BYTES);
         return PREFIX + Base32.encode(whole);
     }
 

@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 
 /** Reads and atomically replaces small files that only their owner may read. */
 final class KeyFiles {
     /** The maximum size of a key or certificate file. Trestle never writes a larger one. */
-    static final int LONGEST = 256 * 1024;
+    static final int MAX_FILE_BYTES = 256 * 1024;
 
     private static final Set<PosixFilePermission> OWNER_DIRECTORY = PosixFilePermissions.fromString("rwx------");
 
@@ -25,17 +25,17 @@ final class KeyFiles {
     }
 
     static void write(Path file, String text) throws IOException {
-        Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
+        DurableFiles.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    static String read(Path file, String cure) throws IOException {
+    static String read(Path file, String remedy) throws IOException {
         try {
-            if (Files.size(file) > LONGEST) {
-                throw new IOException(file + " is longer than " + LONGEST + " bytes: " + cure);
+            if (Files.size(file) > MAX_FILE_BYTES) {
+                throw new IOException(file + " is longer than " + MAX_FILE_BYTES + " bytes: " + remedy);
             }
             return Files.readString(file, StandardCharsets.ISO_8859_1);
         } catch (NoSuchFileException missing) {
-            throw new IOException(file + " is missing: " + cure, missing);
+            throw new IOException(file + " is missing: " + remedy, missing);
         }
     }
 }

@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.transport.NodeName;
 import org.trestle.cluster.transport.TransportIdentity;
 
@@ -23,7 +23,7 @@ public final class NodeIdentity implements TransportIdentity {
     private static final String KEY = "node.key";
     private static final String CERTIFICATE = "node.crt";
     private static final String AUTHORITIES = "ca.crt";
-    private static final String CURE = "restore it from a backup of this node, or move the directory away and run"
+    private static final String REMEDY = "restore it from a backup of this node, or move the directory away and run"
             + " \"xmpp cluster join\" again, which gives the node a new identity";
 
     private final NodeId node;
@@ -49,9 +49,9 @@ public final class NodeIdentity implements TransportIdentity {
     static NodeIdentity of(NodeId node, PrivateKey key, X509Certificate certificate, List<X509Certificate> authorities)
             throws IOException {
         NodeIdentity identity = new NodeIdentity(node, key, certificate, authorities);
-        String wrong = identity.contradiction("the key", "the certificate", "the cluster's CA", "the node's id");
-        if (!wrong.isEmpty()) {
-            throw new IOException(wrong);
+        String mismatch = identity.findMismatch("the key", "the certificate", "the cluster's CA", "the node's id");
+        if (!mismatch.isEmpty()) {
+            throw new IOException(mismatch);
         }
         return identity;
     }
@@ -72,26 +72,27 @@ public final class NodeIdentity implements TransportIdentity {
         Path certificateFile = directory.resolve(CERTIFICATE);
         Path authoritiesFile = directory.resolve(AUTHORITIES);
         NodeId node = nodeId(idFile);
-        PrivateKey key = Pem.ecKey(KeyFiles.read(keyFile, CURE), keyFile.toString());
-        X509Certificate certificate = Pem.certificates(KeyFiles.read(certificateFile, CURE), certificateFile.toString())
+        PrivateKey key = Pem.ecKey(KeyFiles.read(keyFile, REMEDY), keyFile.toString());
+        X509Certificate certificate = Pem.certificates(
+                        KeyFiles.read(certificateFile, REMEDY), certificateFile.toString())
                 .get(0);
         List<X509Certificate> authorities =
-                Pem.certificates(KeyFiles.read(authoritiesFile, CURE), authoritiesFile.toString());
+                Pem.certificates(KeyFiles.read(authoritiesFile, REMEDY), authoritiesFile.toString());
         NodeIdentity identity = new NodeIdentity(node, key, certificate, authorities);
-        String wrong = identity.contradiction(
+        String mismatch = identity.findMismatch(
                 keyFile.toString(), certificateFile.toString(), authoritiesFile.toString(), idFile.toString());
-        if (!wrong.isEmpty()) {
-            throw new IOException(wrong + ": " + CURE);
+        if (!mismatch.isEmpty()) {
+            throw new IOException(mismatch + ": " + REMEDY);
         }
         return identity;
     }
 
     private static NodeId nodeId(Path file) throws IOException {
-        String text = KeyFiles.read(file, CURE).strip();
+        String text = KeyFiles.read(file, REMEDY).strip();
         try {
             return new NodeId(text);
         } catch (IllegalArgumentException malformed) {
-            throw new IOException(file + " does not hold a node id (16 hexadecimal digits): " + CURE, malformed);
+            throw new IOException(file + " does not hold a node id (16 hexadecimal digits): " + REMEDY, malformed);
         }
     }
 
@@ -103,7 +104,7 @@ public final class NodeIdentity implements TransportIdentity {
     public void save(Path directory) throws IOException {
         KeyFiles.directory(directory);
         if (!keepsKeyOf(directory)) {
-            Durable.delete(directory.resolve(ID));
+            DurableFiles.delete(directory.resolve(ID));
             KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
         }
         KeyFiles.write(directory.resolve(AUTHORITIES), authoritiesPem());
@@ -115,7 +116,7 @@ public final class NodeIdentity implements TransportIdentity {
         try {
             return present(directory)
                     && nodeId(directory.resolve(ID)).equals(node)
-                    && Pem.ecKey(KeyFiles.read(directory.resolve(KEY), CURE), KEY)
+                    && Pem.ecKey(KeyFiles.read(directory.resolve(KEY), REMEDY), KEY)
                             .equals(key);
         } catch (IOException unreadable) {
             return false; // the unreadable identity is replaced completely
@@ -126,8 +127,8 @@ public final class NodeIdentity implements TransportIdentity {
         return Pem.encode(authorities.stream().map(Pem::object).toArray(PemObject[]::new));
     }
 
-    private String contradiction(String keyName, String certificateName, String authorityName, String idName) {
-        if (!CertificateProfile.belong(key, certificate)) {
+    private String findMismatch(String keyName, String certificateName, String authorityName, String idName) {
+        if (!CertificateProfile.keyMatches(key, certificate)) {
             return keyName + " is not the key of " + certificateName;
         }
         try {

@@ -18,7 +18,7 @@ public final class TrustBundle {
     /**
      * The maximum number of certificates. A larger bundle is probably of the wrong kind, such as a browser's CA bundle.
      */
-    public static final int MOST = 64;
+    public static final int MAX_CERTIFICATES = 64;
 
     private final Map<String, X509Certificate> byFingerprint;
 
@@ -29,8 +29,8 @@ public final class TrustBundle {
     /** Parses PEM text. A private key in it is an error; other blocks that are not certificates are skipped. */
     public static TrustBundle parse(String pem) throws IOException {
         String what = "the trust bundle";
-        if (pem.length() > KeyFiles.LONGEST) {
-            throw new IOException(what + " is longer than " + KeyFiles.LONGEST + " bytes");
+        if (pem.length() > KeyFiles.MAX_FILE_BYTES) {
+            throw new IOException(what + " is longer than " + KeyFiles.MAX_FILE_BYTES + " bytes");
         }
         for (PemObject object : Pem.decode(pem, what)) {
             if (object.getType().endsWith(Pem.PRIVATE_KEY)) {
@@ -43,8 +43,8 @@ public final class TrustBundle {
         for (X509Certificate certificate : Pem.certificates(pem, what)) {
             found.putIfAbsent(CertificateFingerprint.of(certificate), certificate);
         }
-        if (found.size() > MOST) {
-            throw new IOException(what + " holds " + found.size() + " certificates; the limit is " + MOST
+        if (found.size() > MAX_CERTIFICATES) {
+            throw new IOException(what + " holds " + found.size() + " certificates; the limit is " + MAX_CERTIFICATES
                     + ": put only the certificates of the nodes into it, not CA certificates");
         }
         return new TrustBundle(found);

@@ -24,7 +24,7 @@ public final class AtomixEngine implements LogEngine {
 
     /** Creates the engine with the production options. */
     public AtomixEngine() {
-        this(new Options(8 << 20, 640 << 10, Duration.ofSeconds(90), Halt.PROCESS, null));
+        this(new Options(8 << 20, 640 << 10, Duration.ofSeconds(90), ProcessHalter.PROCESS, null));
     }
 
     AtomixEngine(Options options) {
@@ -44,7 +44,7 @@ public final class AtomixEngine implements LogEngine {
             int segmentBytes,
             int entryBytes,
             Duration session,
-            Halt halt,
+            ProcessHalter halt,
             @Nullable LongSupplier usableSpace) {}
 
     @Override
@@ -59,7 +59,7 @@ public final class AtomixEngine implements LogEngine {
         try {
             LogDirectory opened = LogDirectory.open(directory, self, start, options.entryBytes());
             AtomixLog log =
-                    new AtomixLog(new AtomixLog.Setting(self, opened, transport, machine, tuning, timers, options));
+                    new AtomixLog(new AtomixLog.Settings(self, opened, transport, machine, tuning, timers, options));
             return log.start(start).thenApply(done -> log);
         } catch (LogException unusable) {
             return CompletableFuture.failedFuture(unusable);

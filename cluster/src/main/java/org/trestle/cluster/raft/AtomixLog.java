@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.log.LastWord;
+import org.trestle.cluster.log.DiskFullNotice;
 import org.trestle.cluster.log.LogEngine.Start;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.log.LogStatus;
@@ -43,36 +43,36 @@ final class AtomixLog implements ReplicatedLog {
     private static final int RESERVED_SEGMENTS = 8;
     private static final int STEP_DOWN_ELECTIONS = 4;
 
-    private final Setting setting;
+    private final Settings setting;
     private final Timers timers;
     private final MemberId self;
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
     private final AppliedIndex applied = new AppliedIndex();
-    private final Patience patience;
+    private final ElectionBackoff backoff;
     private final QuorumClock clock;
     private final ReplicatedMachine replica;
     private final RaftLink link;
     private final RaftContext raft;
     private final LogReaders readers;
-    private final RoleUpkeep upkeep;
-    private final Appends appends;
-    private final Aside aside;
-    private final HandOver handOver;
-    private final Ballot ballot;
+    private final RoleMaintenance upkeep;
+    private final AppendHandler appends;
+    private final LeadershipAvoidance avoidance;
+    private final LeadershipTransfer handOver;
+    private final PreVotePolicy preVotes;
     private final RaftHandler handler;
-    private final DiskSpace space;
-    private final CommitNews news;
+    private final DiskSpaceGuard space;
+    private final CommitNotifier commitNotifier;
     private final LogView view;
-    private final CommandPump pump;
+    private final CommandBatcher pump;
     private final LeaderSession session;
     private final MembershipChange membership;
     private final Subscription refusals;
     private volatile boolean closed;
-    private boolean settledTold;
-    private @Nullable Scheduled watching;
+    private boolean settledReported;
+    private @Nullable Scheduled checkTimer;
 
     /** The parameters with which a log is opened. */
-    record Setting(
+    record Settings(
             NodeId self,
             LogDirectory directory,
             PeerTransport transport,
@@ -81,40 +81,40 @@ final class AtomixLog implements ReplicatedLog {
             Timers timers,
             AtomixEngine.Options options) {}
 
-    AtomixLog(Setting setting) throws LogException {
+    AtomixLog(Settings setting) throws LogException {
         this.setting = setting;
         this.timers = setting.timers();
-        this.self = Ids.member(setting.self());
+        this.self = MemberIds.member(setting.self());
         AtomixEngine.Options options = setting.options();
         Path path = setting.directory().path();
         PeerTransport control = setting.transport().control();
-        patience = new Patience(setting.tuning());
+        backoff = new ElectionBackoff(setting.tuning());
         clock = new QuorumClock();
         replica = new ReplicatedMachine(setting.machine(), applied, options.halt(), this::changed);
-        Predicate<MemberId> abandoned = member -> setting.transport().abandoned(Ids.node(member));
-        LeaderLoss loss = new LeaderLoss(timers, clock, this::elect, abandoned, setting.tuning());
-        link = new RaftLink(control, timers, patience, clock, loss);
+        Predicate<MemberId> abandoned = member -> setting.transport().hasExited(MemberIds.node(member));
+        LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, setting.tuning());
+        link = new RaftLink(control, timers, backoff, clock, loss);
         LongSupplier usable = options.usableSpace();
-        space = new DiskSpace(
+        space = new DiskSpaceGuard(
                 path,
                 usable == null ? () -> path.toFile().getUsableSpace() : usable,
                 (long) options.segmentBytes() * RESERVED_SEGMENTS,
                 timers,
-                why -> LastWord.say(
+                why -> DiskFullNotice.send(
                         control,
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
         MachineType type = new MachineType(replica);
-        aside = new Aside(setting.tuning().election());
-        raft = RaftOpening.context(setting, self, new RaftNet(this::send), type, this::committed);
-        news = new CommitNews(raft, control, timers);
-        QuietBeats quiet =
-                new QuietBeats(raft, control, timers, link, clock, setting.tuning(), setting.machine()::isAtRest);
-        upkeep = RoleUpkeep.of(raft, clock, timers, quiet, setting.tuning().silence());
-        Guards guards = new Guards(raft);
+        avoidance = new LeadershipAvoidance(setting.tuning().election());
+        raft = RaftContextFactory.context(setting, self, new RaftProtocolAdapter(this::send), type, this::committed);
+        commitNotifier = new CommitNotifier(raft, control, timers);
+        LightweightHeartbeats quiet = new LightweightHeartbeats(
+                raft, control, timers, link, clock, setting.tuning(), setting.machine()::isIdle);
+        upkeep = RoleMaintenance.of(raft, clock, timers, quiet, setting.tuning().heartbeatInterval());
+        RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         readers = new LogReaders(raft);
-        appends = new Appends(
-                new Appends.Parts(
+        appends = new AppendHandler(
+                new AppendHandler.Dependencies(
                         raft,
                         guards,
                         clock,
@@ -122,19 +122,27 @@ final class AtomixLog implements ReplicatedLog {
                         setting.directory().synced(),
                         readers),
                 timers);
-        handOver = new HandOver(raft, link, clock, timers, aside);
-        ballot = new Ballot(raft, guards, clock, timers, abandoned, setting.tuning());
+        handOver = new LeadershipTransfer(raft, link, clock, timers, avoidance);
+        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, setting.tuning());
         handler = new RaftHandler(
                 raft,
-                new RaftHandler.Parts(
-                        appends, ballot, handOver, upkeep.heartbeats(), clock, replica, space, options.halt(), timers));
+                new RaftHandler.Dependencies(
+                        appends,
+                        preVotes,
+                        handOver,
+                        upkeep.heartbeats(),
+                        clock,
+                        replica,
+                        space,
+                        options.halt(),
+                        timers));
         view = new LogView(raft, handler, clock, replica, link, handOver, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
         // A timeout completes the futures of clients' commands, which is client work.
         Timers commandTimers = setting.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
-        pump = new CommandPump(
-                Ids.number(setting.self()),
+        pump = new CommandBatcher(
+                MemberIds.number(setting.self()),
                 setting.tuning(),
                 commandTimers,
                 raft.getThreadContext(),
@@ -146,22 +154,23 @@ final class AtomixLog implements ReplicatedLog {
         raft.addRoleChangeListener(this::roleChanged);
         raft.addLeaderElectionListener(this::leaderFound);
         setting.transport().handle(RaftLink.SUBJECT, this::receive);
-        news.receive(this::advance);
+        commitNotifier.receive(this::advance);
         quiet.receive((term, commit, age, rest) -> {
             clock.heardLeader(timers.nanos(), age);
-            clock.leaderRests(timers.nanos(), rest);
+            clock.leaderAnnouncedDelay(timers.nanos(), rest);
             loss.leaderHeard();
-            upkeep.election().heard();
+            upkeep.election().onHeartbeat();
             if (commit > raft.getCommitIndex()) {
                 advance(term, commit);
             }
         });
     }
 
-    private void leaderHeard(LeaderLoss loss) {
+    private void leaderHeard(LeaderLossDetector loss) {
         loss.leaderHeard();
-        if (clock.rest() > 0) {
-            upkeep.election().heard(); // Atomix has just restarted its timer, which ignores the longer idle interval
+        if (clock.idleDelay() > 0) {
+            upkeep.election()
+                    .onHeartbeat(); // Atomix has just restarted its timer, which ignores the longer idle interval
         }
     }
 
@@ -169,7 +178,7 @@ final class AtomixLog implements ReplicatedLog {
         if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
             raft.getThreadContext().execute(this::flush); // in parallel with the followers, not after their response
         }
-        return message instanceof PollRequest && aside.leavesIt(timers.nanos())
+        return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
                 ? CompletableFuture.failedFuture(
                         new IllegalStateException("pre-vote suppressed because this node is draining"))
                 : link.send(to, message, answer);
@@ -189,16 +198,16 @@ final class AtomixLog implements ReplicatedLog {
                 raft.getCluster().configure(newest);
             }
             if (start == Start.ALONE) {
-                alone();
+                configureAlone();
             }
             if (start == Start.BOOTSTRAP && raft.getCluster().getConfiguration() == null) {
                 raft.getCluster().bootstrap(List.of(self));
             } else if (raft.getCluster().getConfiguration() != null) {
                 raft.transition(raft.getCluster().getMember().getType());
             }
-            greet();
+            announceStart();
             session.start();
-            watchLater();
+            scheduleCheck();
             started.complete(null);
         });
         return started;
@@ -208,7 +217,7 @@ final class AtomixLog implements ReplicatedLog {
      * Makes this node the only member. The configuration is newer than any in the log, so that none of those can
      * restore the other members.
      */
-    private void alone() {
+    private void configureAlone() {
         DefaultRaftMember only = new DefaultRaftMember(self, RaftMember.Type.ACTIVE, timers.now());
         long newest = raft.getLogWriter().getLastIndex();
         Configuration known = raft.getCluster().getConfiguration();
@@ -221,39 +230,39 @@ final class AtomixLog implements ReplicatedLog {
      * Tells the leader immediately that this node is back, because the leader retries absent members with increasing
      * backoff.
      */
-    private void greet() {
+    private void announceStart() {
         raft.getCluster().getMembers().stream()
                 .map(RaftMember::memberId)
                 .filter(member -> !member.equals(self))
-                .forEach(member -> link.ask(member, RaftHandler.HELLO));
+                .forEach(member -> link.request(member, RaftHandler.HELLO));
     }
 
     private CompletionStage<byte[]> receive(NodeId from, byte[] body) {
         if (closed) {
             return CompletableFuture.failedFuture(new IllegalStateException("this log is closed"));
         }
-        RaftCodec.Noted message;
+        RaftCodec.Envelope message;
         try {
             message = RaftCodec.decode(body);
         } catch (RuntimeException unreadable) { // from another version, or of a class that is not allowed
             LOG.warn("A message from node={} cannot be read: {}", from, unreadable.toString());
             return CompletableFuture.failedFuture(unreadable);
         }
-        return handler.serve(Ids.member(from), message)
+        return handler.serve(MemberIds.member(from), message)
                 .thenApply(answer -> RaftCodec.encode(answer.message(), answer.first(), answer.second()));
     }
 
     /** Starts an election because the leader is gone. Runs on the Raft thread. */
     void elect() {
-        if (!aside.isOn()) {
-            ballot.stands();
+        if (!avoidance.isOn()) {
+            preVotes.beginCandidacy();
         }
         upkeep.election().fire();
     }
 
     /** Notifies the followers of a new commit index. Atomix commits nothing before this object is fully constructed. */
     private void committed() {
-        news.tell();
+        commitNotifier.notifyFollowers();
     }
 
     private void advance(long term, long commit) {
@@ -268,14 +277,14 @@ final class AtomixLog implements ReplicatedLog {
 
     private void roleChanged(RaftServer.Role role) {
         if (role == RaftServer.Role.LEADER) {
-            handler.leads();
+            handler.becameLeader();
         } else {
             clock.follow(self, raft.getCluster().getMembers(), timers.nanos());
             readers.closeMembers();
         }
         LOG.debug("role={} term={}", role, raft.getTerm());
-        if (watching != null) {
-            watchLater();
+        if (checkTimer != null) {
+            scheduleCheck();
         }
         changed();
     }
@@ -283,7 +292,7 @@ final class AtomixLog implements ReplicatedLog {
     private void leaderFound(RaftMember leader) {
         LOG.info("leader={} term={}", leader.memberId().id(), raft.getTerm());
         raft.getThreadContext().execute(() -> {
-            aside.elected();
+            avoidance.elected();
             session.leaderChanged();
         });
         changed();
@@ -293,31 +302,31 @@ final class AtomixLog implements ReplicatedLog {
      * Schedules the next periodic check. A leader must notice quickly that it lost its quorum; a follower that hears a
      * leader checks less often.
      */
-    private void watchLater() {
-        if (watching != null) {
-            watching.cancel();
+    private void scheduleCheck() {
+        if (checkTimer != null) {
+            checkTimer.cancel();
         }
-        watching = raft.getThreadContext().schedule(pause(), () -> {
+        checkTimer = raft.getThreadContext().schedule(checkInterval(), () -> {
             if (!closed) {
                 try {
-                    watch();
-                } catch (DiskSpace.Full stopping) {
+                    check();
+                } catch (DiskSpaceGuard.Full stopping) {
                     return;
                 }
-                watchLater();
+                scheduleCheck();
             }
         });
     }
 
-    private Duration pause() {
-        long rare = clock.rest() > 0 ? 2 : 1;
-        if (settledTold) {
+    private Duration checkInterval() {
+        long rare = clock.idleDelay() > 0 ? 2 : 1;
+        if (settledReported) {
             return setting.tuning().election().multipliedBy(rare);
         }
         boolean follows = raft.getRole() == RaftServer.Role.FOLLOWER && raft.getLeader() != null;
         return follows
                 ? setting.tuning().election().multipliedBy(3 * rare)
-                : setting.tuning().silence();
+                : setting.tuning().heartbeatInterval();
     }
 
     /** Exposes Atomix for tests. */
@@ -326,33 +335,33 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     /** Returns whether this node leads a cluster of one and therefore sends no heartbeats. For tests. */
-    boolean silent() {
-        return upkeep.heartbeats().silent();
+    boolean leadsAlone() {
+        return upkeep.heartbeats().leadsAlone();
     }
 
     /**
      * Runs the periodic checks. A leader without quorum steps down, so that it does not accept commands that it cannot
      * commit.
      */
-    private void watch() {
+    private void check() {
         space.check();
-        long silence = timers.nanos() - status().quorumHeard();
-        patience.look(raft, timers.nanos(), silence - 2 * clock.rest());
-        upkeep.keep();
+        long silence = timers.nanos() - status().lastQuorumContact();
+        backoff.update(raft, timers.nanos(), silence - 2 * clock.idleDelay());
+        upkeep.run();
         appends.markCommitted();
         if (link.retired() && raft.getRole() != RaftServer.Role.INACTIVE) {
             LOG.info("this node was removed from the cluster: node={}", self.id());
             raft.transition(RaftServer.Role.INACTIVE);
         }
         if (raft.getRole() != RaftServer.Role.LEADER) {
-            settledTold = false;
+            settledReported = false;
             return;
         }
-        if (!settledTold && handler.settled()) {
-            settledTold = true;
+        if (!settledReported && handler.settled()) {
+            settledReported = true;
             changed();
         }
-        if (settledTold && raft.getCluster().getMembers().size() > 1 && aside.handsOver(timers.nanos())) {
+        if (settledReported && raft.getCluster().getMembers().size() > 1 && avoidance.shouldTransfer(timers.nanos())) {
             handOver.begin();
         }
         if (silence
@@ -381,13 +390,13 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
-    public void together(Runnable submitting) {
-        pump.together(submitting);
+    public void batch(Runnable submitting) {
+        pump.batch(submitting);
     }
 
     @Override
     public CompletionStage<Long> barrier() {
-        return pump.submit(Batch.Kind.BARRIER, new byte[0]).thenApply(CommandPump::position);
+        return pump.submit(Batch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
     }
 
     @Override
@@ -412,7 +421,9 @@ final class AtomixLog implements ReplicatedLog {
             return CompletableFuture.failedFuture(new IllegalStateException(
                     "node " + member + " cannot be removed: it is the only member of its cluster"));
         }
-        byte[] id = java.nio.ByteBuffer.allocate(8).putLong(Ids.number(member)).array();
+        byte[] id = java.nio.ByteBuffer.allocate(8)
+                .putLong(MemberIds.number(member))
+                .array();
         return pump.submit(Batch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
     }
 
@@ -431,13 +442,13 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletionStage<Void> handOver() {
+    public CompletionStage<Void> transferLeadership() {
         return handOver.begin();
     }
 
     @Override
-    public CompletionStage<Void> standAside(boolean on) {
-        aside.set(on);
+    public CompletionStage<Void> avoidLeadership(boolean on) {
+        avoidance.set(on);
         return on && raft.getCluster().getMembers().size() > 1
                 ? handOver.begin()
                 : CompletableFuture.completedFuture(null);

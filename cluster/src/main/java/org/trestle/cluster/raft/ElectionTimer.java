@@ -22,9 +22,9 @@ final class ElectionTimer {
     private final QuorumClock clock;
     private final Timers timers;
     private final Field timer;
-    private final Field chance;
+    private final Field random;
     private final Method restart;
-    private final Method ask;
+    private final Method sendPolls;
     private volatile @Nullable Scheduled own;
 
     ElectionTimer(RaftContext raft, QuorumClock clock, Timers timers) throws ReflectiveOperationException {
@@ -33,16 +33,16 @@ final class ElectionTimer {
         this.timers = timers;
         timer = FollowerRole.class.getDeclaredField("heartbeatTimer");
         timer.setAccessible(true);
-        chance = FollowerRole.class.getDeclaredField("random");
-        chance.setAccessible(true);
+        random = FollowerRole.class.getDeclaredField("random");
+        random.setAccessible(true);
         restart = FollowerRole.class.getDeclaredMethod("resetHeartbeatTimeout");
         restart.setAccessible(true);
-        ask = FollowerRole.class.getDeclaredMethod("sendPollRequests");
-        ask.setAccessible(true);
+        sendPolls = FollowerRole.class.getDeclaredMethod("sendPollRequests");
+        sendPolls.setAccessible(true);
     }
 
     /** Restarts the timer if it was dropped. */
-    void keep() {
+    void ensureRunning() {
         RaftRole role = raft.getRaftRole();
         if (raft.getRole() != RaftServer.Role.FOLLOWER || !(role instanceof FollowerRole)) {
             return;
@@ -69,7 +69,7 @@ final class ElectionTimer {
                 running.cancel();
             }
             raft.setLeader(null);
-            ask.invoke(role);
+            sendPolls.invoke(role);
         } catch (ReflectiveOperationException impossible) {
             throw new IllegalStateException(impossible);
         }
@@ -79,7 +79,7 @@ final class ElectionTimer {
      * Handles a heartbeat that bypassed Atomix, whose timer would therefore still start an election. That timer is
      * replaced by one that consults the quorum clock first, until Atomix restarts its own. Runs on an event loop.
      */
-    void heard() {
+    void onHeartbeat() {
         if (own == null || running(raft.getRaftRole()) != own) {
             raft.getThreadContext().execute(this::replace);
         }
@@ -100,24 +100,24 @@ final class ElectionTimer {
                 && running(role) instanceof Scheduled atomix
                 && atomix != own) {
             atomix.cancel();
-            await(role, patience(role));
+            await(role, timeoutNanos(role));
         }
     }
 
     /** Returns a duration between one and two election timeouts, using Atomix's random generator. */
-    private long patience(FollowerRole role) {
+    private long timeoutNanos(FollowerRole role) {
         long election = raft.getElectionTimeout().toNanos();
         try {
-            return election + (long) (((Random) chance.get(role)).nextDouble() * election);
+            return election + (long) (((Random) random.get(role)).nextDouble() * election);
         } catch (IllegalAccessException impossible) {
             throw new IllegalStateException(impossible);
         }
     }
 
-    /** Waits until the leader has been silent for {@code patience} nanoseconds. */
-    private void await(FollowerRole role, long patience) {
-        long left = Math.max(0, patience - clock.leaderSilence(timers.nanos()));
-        Scheduled next = raft.getThreadContext().schedule(Duration.ofNanos(left), () -> look(role, patience));
+    /** Waits until the leader has been silent for {@code timeoutNanos} nanoseconds. */
+    private void await(FollowerRole role, long timeoutNanos) {
+        long left = Math.max(0, timeoutNanos - clock.leaderSilence(timers.nanos()));
+        Scheduled next = raft.getThreadContext().schedule(Duration.ofNanos(left), () -> onTimeout(role, timeoutNanos));
         own = next;
         run(role, next);
     }
@@ -130,12 +130,12 @@ final class ElectionTimer {
         }
     }
 
-    private void look(FollowerRole role, long patience) {
+    private void onTimeout(FollowerRole role, long timeoutNanos) {
         if (raft.getRaftRole() != role || running(role) != own) {
             return;
         }
-        if (clock.leaderSilence(timers.nanos()) < patience) {
-            await(role, patience);
+        if (clock.leaderSilence(timers.nanos()) < timeoutNanos) {
+            await(role, timeoutNanos);
         } else if (raft.getFirstCommitIndex() == 0 || raft.getState() == RaftContext.State.READY) {
             fire();
         } else { // still applying entries that were committed before this node started

@@ -32,15 +32,15 @@ final class LeaderSession {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSession.class);
     private static final Duration RETRY = Duration.ofMillis(15);
     /** Keep-alives per session timeout. There are few, because each is a log entry on every disk. */
-    private static final int SIGNS = 3;
+    private static final int KEEP_ALIVES_PER_TIMEOUT = 3;
     /** After this many batches, a keep-alive tells the cluster that it may discard their results. */
-    private static final int RESULTS = 500;
+    private static final int MAX_RETAINED_RESULTS = 500;
     /** After this many rejections unrelated to leadership, the batch is retried in a new session. */
-    private static final int PATIENCE = 5;
+    private static final int MAX_REJECTIONS = 5;
 
     private final RaftContext raft;
     private final RaftLink link;
-    private final Appends appends;
+    private final AppendHandler appends;
     private final Timers timers;
     private final MachineType type;
     private final Duration timeout;
@@ -49,16 +49,16 @@ final class LeaderSession {
     private boolean everOpened;
     private long sequence;
     private long completed;
-    private long told;
+    private long acknowledged;
     private long attempt;
     private int refusals;
     private byte @Nullable [] batch;
-    private @Nullable Answer answer;
+    private @Nullable CommitCallback answer;
     private boolean closed;
 
     /** Receives the Raft log index and the results of a batch. */
     @FunctionalInterface
-    interface Answer {
+    interface CommitCallback {
         void committed(long index, byte[] results);
     }
 
@@ -66,7 +66,7 @@ final class LeaderSession {
     LeaderSession(
             RaftContext raft,
             RaftLink link,
-            Appends appends,
+            AppendHandler appends,
             MachineType type,
             Duration timeout,
             Timers timers,
@@ -89,7 +89,7 @@ final class LeaderSession {
         closed = true;
     }
 
-    void submit(byte[] bytes, Answer whenCommitted) {
+    void submit(byte[] bytes, CommitCallback whenCommitted) {
         batch = bytes;
         answer = whenCommitted;
         sequence++;
@@ -138,14 +138,14 @@ final class LeaderSession {
                 .withMinTimeout(timeout.toMillis())
                 .withMaxTimeout(timeout.toMillis())
                 .build();
-        link.ask(leader, request)
+        link.request(leader, request)
                 .whenCompleteAsync(
-                        (noted, error) -> {
+                        (envelope, error) -> {
                             if (number != attempt) {
                                 return;
                             }
                             if (error == null
-                                    && noted.message() instanceof OpenSessionResponse response
+                                    && envelope.message() instanceof OpenSessionResponse response
                                     && response.status() == RaftResponse.Status.OK) {
                                 opened(response.session());
                             } else {
@@ -173,11 +173,11 @@ final class LeaderSession {
                 .withSequence(sequence)
                 .withOperation(new PrimitiveOperation(new DefaultOperationId("apply", OperationType.COMMAND), bytes))
                 .build();
-        link.ask(leader, request)
+        link.request(leader, request)
                 .whenCompleteAsync(
-                        (noted, error) -> {
-                            if (error == null && noted.message() instanceof CommandResponse response) {
-                                answered(number, request, noted, response);
+                        (envelope, error) -> {
+                            if (error == null && envelope.message() instanceof CommandResponse response) {
+                                answered(number, request, envelope, response);
                             } else if (number == attempt) {
                                 retry(number);
                             }
@@ -185,20 +185,20 @@ final class LeaderSession {
                         raft.getThreadContext());
     }
 
-    private void answered(long number, CommandRequest request, RaftCodec.Noted noted, CommandResponse response) {
+    private void answered(long number, CommandRequest request, RaftCodec.Envelope envelope, CommandResponse response) {
         if (request.session() != session || request.sequenceNumber() != sequence || batch == null) {
             return;
         }
         byte[] result = response.result();
         if (response.status() == RaftResponse.Status.OK && result != null) {
-            appends.advance(noted.first(), Math.max(response.index(), noted.second()));
-            Answer waiting = answer;
+            appends.advance(envelope.first(), Math.max(response.index(), envelope.second()));
+            CommitCallback waiting = answer;
             batch = null;
             answer = null;
             completed = sequence;
             refusals = 0;
             attempt++;
-            if (completed - told >= RESULTS) {
+            if (completed - acknowledged >= MAX_RETAINED_RESULTS) {
                 sendKeepAlive();
             }
             if (waiting != null) {
@@ -216,7 +216,7 @@ final class LeaderSession {
         boolean lost = switch (type) {
             case UNKNOWN_SESSION, CLOSED_SESSION, UNKNOWN_CLIENT, UNKNOWN_SERVICE -> true;
             case NO_LEADER, ILLEGAL_MEMBER_STATE, UNAVAILABLE -> false;
-            default -> ++refusals >= PATIENCE;
+            default -> ++refusals >= MAX_REJECTIONS;
         };
         if (lost) {
             LOG.debug("session={} lost: {}", session, type);
@@ -229,7 +229,7 @@ final class LeaderSession {
 
     private void keepAlive() {
         timers.after(
-                timeout.dividedBy(SIGNS),
+                timeout.dividedBy(KEEP_ALIVES_PER_TIMEOUT),
                 () -> raft.getThreadContext().execute(() -> {
                     if (!closed) {
                         sendKeepAlive();
@@ -244,17 +244,17 @@ final class LeaderSession {
         if (leader == null || kept == 0) {
             return;
         }
-        told = completed;
+        acknowledged = completed;
         KeepAliveRequest request = KeepAliveRequest.builder()
                 .withSessionIds(new long[] {kept})
                 .withCommandSequences(new long[] {completed})
                 .withEventIndexes(new long[] {kept})
                 .build();
-        link.ask(leader.memberId(), request)
+        link.request(leader.memberId(), request)
                 .whenCompleteAsync(
-                        (noted, error) -> {
+                        (envelope, error) -> {
                             if (error == null
-                                    && noted.message() instanceof KeepAliveResponse response
+                                    && envelope.message() instanceof KeepAliveResponse response
                                     && response.status() == RaftResponse.Status.OK
                                     && session == kept
                                     && Arrays.stream(response.sessionIds()).noneMatch(id -> id == kept)) {

@@ -23,9 +23,9 @@ final class LogDirectory {
     private final FileChannel lockFile;
 
     private final SyncMark synced;
-    private final DiskCheck.Found found;
+    private final LogVerifier.Found found;
 
-    private LogDirectory(Path path, FileChannel lockFile, DiskCheck.Found found) throws IOException {
+    private LogDirectory(Path path, FileChannel lockFile, LogVerifier.Found found) throws IOException {
         this.path = path;
         this.lockFile = lockFile;
         this.found = found;
@@ -36,7 +36,7 @@ final class LogDirectory {
         return synced;
     }
 
-    DiskCheck.Found found() {
+    LogVerifier.Found found() {
         return found;
     }
 
@@ -74,8 +74,8 @@ final class LogDirectory {
             throws LogException, IOException {
         boolean usable = false;
         try {
-            Digits.plain(path);
-            LogDirectory directory = new LogDirectory(path, lockFile, DiskCheck.run(path, entryBytes));
+            AsciiFileNames.plain(path);
+            LogDirectory directory = new LogDirectory(path, lockFile, LogVerifier.run(path, entryBytes));
             usable = true;
             return directory;
         } finally {

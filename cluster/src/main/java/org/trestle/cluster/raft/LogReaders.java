@@ -26,9 +26,9 @@ final class LogReaders {
     LogReaders(RaftContext raft) {
         this.raft = raft;
         try {
-            Object journal = QuickLog.field(RaftLog.class, "journal").get(raft.getLog());
+            Object journal = CachingRaftLog.field(RaftLog.class, "journal").get(raft.getLog());
             readers = (Collection<SegmentedJournalReader<?>>)
-                    QuickLog.field(SegmentedJournal.class, "readers").get(journal);
+                    CachingRaftLog.field(SegmentedJournal.class, "readers").get(journal);
         } catch (ReflectiveOperationException otherVersion) {
             throw new IllegalStateException("unsupported version of Atomix", otherVersion);
         }

@@ -20,7 +20,7 @@ record LogView(
         QuorumClock clock,
         ReplicatedMachine replica,
         RaftLink link,
-        HandOver handOver,
+        LeadershipTransfer handOver,
         Timers timers) {
 
     LogStatus status() {
@@ -32,19 +32,20 @@ record LogView(
         return new LogStatus(
                 handler.settled(),
                 raft.getTerm(),
-                leader == null ? null : Ids.node(leader.memberId()),
+                leader == null ? null : MemberIds.node(leader.memberId()),
                 position + behind,
                 position,
                 clock.quorumHeard(self, members, timers.nanos()),
                 listed(members, self),
-                handOver.given());
+                handOver.transferredTerm());
     }
 
     private List<LogStatus.Member> listed(Collection<RaftMember> members, MemberId self) {
         List<LogStatus.Member> all = new ArrayList<>(members.size());
         for (RaftMember member : members) {
             if (!link.retired() || !member.memberId().equals(self)) {
-                all.add(new LogStatus.Member(Ids.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE));
+                all.add(new LogStatus.Member(
+                        MemberIds.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE));
             }
         }
         all.sort(Comparator.comparing(LogStatus.Member::id));

@@ -43,7 +43,7 @@ final class MachineService implements PrimitiveService {
 
     @Override
     public void restore(BackupInput input) {
-        replica.restore(input.readBytes(CheckedBody.HEADER), new InputStream() {
+        replica.restore(input.readBytes(SnapshotBody.HEADER), new InputStream() {
             @Override
             public int read() {
                 return input.readUnsignedByte();

@@ -32,11 +32,11 @@ import org.trestle.cluster.time.Timers;
  */
 final class MembershipChange {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChange.class);
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
     /** Number of times that the leader may fail to confirm the promotion to voter before it is requested again. */
-    private static final int DOUBTS = 10;
+    private static final int MAX_UNCONFIRMED_CHECKS = 10;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final RaftContext raft;
     private final RaftLink link;
@@ -50,7 +50,7 @@ final class MembershipChange {
 
     /** Joins through any of {@code seeds}. Completes when this node is a voter. */
     CompletableFuture<Void> join(Collection<NodeId> seeds) {
-        Attempt attempt = new Attempt(seeds.stream().map(Ids::member).toList());
+        Attempt attempt = new Attempt(seeds.stream().map(MemberIds::member).toList());
         raft.getThreadContext().execute(attempt::begin);
         return attempt.done;
     }
@@ -58,8 +58,8 @@ final class MembershipChange {
     /** Removes {@code node}; completes when the configuration without it is committed. */
     CompletableFuture<Void> remove(NodeId node) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        long deadline = timers.nanos() + PATIENCE.toNanos();
-        raft.getThreadContext().execute(() -> leave(Ids.member(node), deadline, done));
+        long deadline = timers.nanos() + TIMEOUT.toNanos();
+        raft.getThreadContext().execute(() -> leave(MemberIds.member(node), deadline, done));
         return done;
     }
 
@@ -77,11 +77,11 @@ final class MembershipChange {
         LeaveRequest request = LeaveRequest.builder()
                 .withMember(new DefaultRaftMember(node, RaftMember.Type.ACTIVE, Instant.EPOCH))
                 .build();
-        link.ask(leader.memberId(), request)
+        link.request(leader.memberId(), request)
                 .whenCompleteAsync(
-                        (noted, error) -> {
+                        (envelope, error) -> {
                             if (error == null
-                                    && noted.message() instanceof RaftResponse response
+                                    && envelope.message() instanceof RaftResponse response
                                     && response.status() == RaftResponse.Status.OK) {
                                 left(node);
                                 done.complete(null);
@@ -100,17 +100,17 @@ final class MembershipChange {
     }
 
     private void later(Runnable task) {
-        timers.after(PAUSE, () -> raft.getThreadContext().execute(task));
+        timers.after(RETRY_DELAY, () -> raft.getThreadContext().execute(task));
     }
 
     /** One attempt to join the cluster. */
     private final class Attempt {
         final CompletableFuture<Void> done = new CompletableFuture<>();
         final List<MemberId> seeds;
-        long deadline = timers.nanos() + PATIENCE.toNanos();
+        long deadline = timers.nanos() + TIMEOUT.toNanos();
         long arrived;
         int turn;
-        int doubts;
+        int unconfirmedChecks;
 
         @Nullable
         String lastError;
@@ -136,23 +136,23 @@ final class MembershipChange {
         /**
          * Extends the deadline as long as snapshot data keeps arriving, because a large state takes long to transfer.
          */
-        private void patient(long now) {
+        private void extendDeadline(long now) {
             if (now != arrived) {
                 arrived = now;
-                deadline = timers.nanos() + PATIENCE.toNanos();
+                deadline = timers.nanos() + TIMEOUT.toNanos();
             }
         }
 
         private void step() {
             if (raft.getSnapshotStore() instanceof SnapshotFiles snapshots) {
-                patient(snapshots.arrived());
+                extendDeadline(snapshots.receivedBytes());
             }
             if (link.retired()) {
                 done.completeExceptionally(new IllegalStateException("node " + self().id()
                         + " was removed from this cluster and cannot come back with the same id"));
             } else if (timers.nanos() - deadline > 0) {
                 done.completeExceptionally(new ClusterUnavailableException("the cluster did not admit this node within "
-                        + PATIENCE.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
+                        + TIMEOUT.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
             } else if (!isMember()) {
                 ask(membership(), known -> step());
             } else if (!votes()) {
@@ -181,16 +181,16 @@ final class MembershipChange {
                 later(this::step);
                 return;
             }
-            link.ask(leader.memberId(), RaftHandler.VOTERS)
+            link.request(leader.memberId(), RaftHandler.VOTERS)
                     .whenCompleteAsync(
-                            (noted, error) -> {
-                                if (error != null || !(noted.message() instanceof String voters)) {
+                            (envelope, error) -> {
+                                if (error != null || !(envelope.message() instanceof String voters)) {
                                     later(this::step);
                                 } else if (List.of(voters.split(" ")).contains(self().id())) {
                                     LOG.info("joined the cluster: node={} votes, voters={}", self().id(), voters);
                                     done.complete(null);
                                 } else {
-                                    unsettled();
+                                    promotionUnconfirmed();
                                 }
                             },
                             raft.getThreadContext());
@@ -200,8 +200,8 @@ final class MembershipChange {
          * Handles a leader that has not stored this node's promotion. It was lost with an earlier leader or is not
          * committed yet.
          */
-        private void unsettled() {
-            if (++doubts % DOUBTS != 0) {
+        private void promotionUnconfirmed() {
+            if (++unconfirmedChecks % MAX_UNCONFIRMED_CHECKS != 0) {
                 later(this::step);
                 return;
             }
@@ -253,11 +253,11 @@ final class MembershipChange {
             MemberId target =
                     leader != null && turn % 2 == 0 ? leader.memberId() : seeds.get((turn / 2) % seeds.size());
             turn++;
-            link.ask(target, request)
+            link.request(target, request)
                     .whenCompleteAsync(
-                            (noted, error) -> {
+                            (envelope, error) -> {
                                 if (error == null
-                                        && noted.message() instanceof ConfigurationResponse response
+                                        && envelope.message() instanceof ConfigurationResponse response
                                         && response.status() == RaftResponse.Status.OK) {
                                     turn = 0;
                                     raft.getCluster()

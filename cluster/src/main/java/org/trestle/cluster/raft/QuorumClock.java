@@ -20,14 +20,14 @@ final class QuorumClock {
      * The lag, in election timeouts, at which followers give up a leader. One timeout later the leader steps down by
      * itself, but its followers may learn that much later.
      */
-    private static final int LAG = 3;
+    private static final int MAX_LAG_TIMEOUTS = 3;
 
     private final Map<MemberId, Long> acks = new ConcurrentHashMap<>();
     private volatile long leaderHeard;
     private volatile boolean everHeard;
-    private volatile long rest;
-    private volatile long restsUntil;
-    private final AtomicLong carried = new AtomicLong();
+    private volatile long idleDelay;
+    private volatile long idleUntil;
+    private final AtomicLong lastQuorumContact = new AtomicLong();
     private volatile long started;
     private volatile boolean leading;
     /** The last time in this leadership at which this node was the only voter and thus a quorum by itself. */
@@ -52,22 +52,22 @@ final class QuorumClock {
      */
     void heardLeader(long now, long age) {
         if (!everHeard) {
-            restsUntil = now;
+            idleUntil = now;
         }
         leaderHeard = now;
         everHeard = true;
-        carried.accumulateAndGet(now - Math.max(0, age), Math::max);
+        lastQuorumContact.accumulateAndGet(now - Math.max(0, age), Math::max);
     }
 
     /** Records that the leader, which may be this node, delays its next heartbeat by this many nanoseconds. */
-    void leaderRests(long now, long longer) {
-        restsUntil = now + longer;
-        rest = longer;
+    void leaderAnnouncedDelay(long now, long longer) {
+        idleUntil = now + longer;
+        idleDelay = longer;
     }
 
     /** Returns the extra delay between heartbeats that the leader has announced for an idle cluster. */
-    long rest() {
-        return rest;
+    long idleDelay() {
+        return idleDelay;
     }
 
     /**
@@ -75,7 +75,7 @@ final class QuorumClock {
      * value if the leader was never heard or has been given up.
      */
     long leaderSilence(long now) {
-        return everHeard ? Math.min(now - leaderHeard, now - restsUntil) : Long.MAX_VALUE;
+        return everHeard ? Math.min(now - leaderHeard, now - idleUntil) : Long.MAX_VALUE;
     }
 
     /**
@@ -83,8 +83,10 @@ final class QuorumClock {
      * on a saturated link. A much larger lag means instead that this node is itself returning after an absence.
      */
     boolean leaderLags(long now, Duration election) {
-        long lag = now - carried.get() - 2 * rest;
-        return !leading && lag > LAG * election.toNanos() && lag < 2 * LAG * election.toNanos();
+        long lag = now - lastQuorumContact.get() - 2 * idleDelay;
+        return !leading
+                && lag > MAX_LAG_TIMEOUTS * election.toNanos()
+                && lag < 2 * MAX_LAG_TIMEOUTS * election.toNanos();
     }
 
     /** Notes that the leader is gone, so that its recent messages no longer prevent an election. */
@@ -104,14 +106,14 @@ final class QuorumClock {
     /** Notes that this node is no longer leader. Its last quorum contact as leader remains valid. */
     void follow(MemberId self, Collection<RaftMember> members, long now) {
         if (leading) {
-            carried.accumulateAndGet(asLeader(self, members, now), Math::max);
+            lastQuorumContact.accumulateAndGet(asLeader(self, members, now), Math::max);
             leading = false;
         }
     }
 
     /** Returns the time of the last quorum contact in any role, or 0 if there was none. */
     long quorumHeard(MemberId self, Collection<RaftMember> members, long now) {
-        return leading ? asLeader(self, members, now) : carried.get();
+        return leading ? asLeader(self, members, now) : lastQuorumContact.get();
     }
 
     /** Returns the time of the last quorum contact as the leader of {@code members}. */

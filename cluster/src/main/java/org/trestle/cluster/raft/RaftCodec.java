@@ -21,7 +21,7 @@ final class RaftCodec {
      *     refuses connections; in a client response, the leader's term
      * @param second in a client response, the leader's commit index
      */
-    record Noted(Object message, long first, long second) {}
+    record Envelope(Object message, long first, long second) {}
 
     private RaftCodec() {}
 
@@ -35,7 +35,7 @@ final class RaftCodec {
                 .array();
     }
 
-    static Noted decode(byte[] bytes) {
+    static Envelope decode(byte[] bytes) {
         if (bytes.length < HEADER || bytes[0] != VERSION) {
             throw new IllegalArgumentException("a Raft message of an unknown version");
         }
@@ -44,6 +44,6 @@ final class RaftCodec {
         long second = in.getLong();
         byte[] body = new byte[in.remaining()];
         in.get(body);
-        return new Noted(SERIALIZER.decode(body), first, second);
+        return new Envelope(SERIALIZER.decode(body), first, second);
     }
 }

@@ -44,22 +44,22 @@ final class RaftHandler {
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.RaftDoor");
 
     private final RaftContext raft;
-    private final Parts parts;
+    private final Dependencies parts;
     private volatile long settledAt = Long.MAX_VALUE;
 
     /** The handler's collaborators. */
-    record Parts(
-            Appends appends,
-            Ballot ballot,
-            HandOver handOver,
-            Heartbeats heartbeats,
+    record Dependencies(
+            AppendHandler appends,
+            PreVotePolicy preVotes,
+            LeadershipTransfer handOver,
+            HeartbeatScheduler heartbeats,
             QuorumClock clock,
             ReplicatedMachine replica,
-            DiskSpace space,
-            Halt halt,
+            DiskSpaceGuard space,
+            ProcessHalter halt,
             Timers timers) {}
 
-    RaftHandler(RaftContext raft, Parts parts) {
+    RaftHandler(RaftContext raft, Dependencies parts) {
         this.raft = raft;
         this.parts = parts;
     }
@@ -68,7 +68,7 @@ final class RaftHandler {
      * Called on the Raft thread when this node becomes leader. It serves once it has applied the entries already in its
      * log.
      */
-    void leads() {
+    void becameLeader() {
         settledAt = raft.getLogWriter().getLastIndex();
         parts.clock.lead(parts.timers.nanos());
     }
@@ -78,8 +78,8 @@ final class RaftHandler {
         return raft.getRole() == RaftServer.Role.LEADER && raft.getLastApplied() >= settledAt;
     }
 
-    CompletableFuture<RaftCodec.Noted> serve(MemberId from, RaftCodec.Noted message) {
-        CompletableFuture<RaftCodec.Noted> answer = new CompletableFuture<>();
+    CompletableFuture<RaftCodec.Envelope> serve(MemberId from, RaftCodec.Envelope message) {
+        CompletableFuture<RaftCodec.Envelope> answer = new CompletableFuture<>();
         raft.getThreadContext().execute(() -> {
             try {
                 CompletableFuture<?> admitted = admit(from, message);
@@ -101,7 +101,7 @@ final class RaftHandler {
                         failure);
                 parts.halt.halt("the log cannot be written: " + failure);
                 answer.completeExceptionally(failure);
-            } catch (DiskSpace.Full stopping) {
+            } catch (DiskSpaceGuard.Full stopping) {
                 answer.completeExceptionally(stopping);
             } catch (RuntimeException failure) {
                 LOG.error("A Raft message from node={} could not be handled", from.id(), failure);
@@ -111,18 +111,18 @@ final class RaftHandler {
         return answer;
     }
 
-    private void answer(CompletableFuture<RaftCodec.Noted> answer, Object response, @Nullable Throwable error) {
+    private void answer(CompletableFuture<RaftCodec.Envelope> answer, Object response, @Nullable Throwable error) {
         if (error != null) {
             answer.completeExceptionally(error);
         } else {
-            answer.complete(new RaftCodec.Noted(response, raft.getTerm(), raft.getCommitIndex()));
+            answer.complete(new RaftCodec.Envelope(response, raft.getTerm(), raft.getCommitIndex()));
         }
     }
 
-    private CompletableFuture<?> admit(MemberId from, RaftCodec.Noted noted) {
-        Object message = noted.message();
+    private CompletableFuture<?> admit(MemberId from, RaftCodec.Envelope envelope) {
+        Object message = envelope.message();
         RaftMemberContext member = raft.getCluster().getMemberState(from);
-        if (member == null && parts.replica.retired(Ids.node(from)) && !(message instanceof LeaveRequest)) {
+        if (member == null && parts.replica.retired(MemberIds.node(from)) && !(message instanceof LeaveRequest)) {
             return CompletableFuture.completedFuture(RaftLink.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
@@ -130,34 +130,34 @@ final class RaftHandler {
         }
         if (message instanceof AppendRequest request) {
             parts.space.check();
-            return parts.appends.append(request, noted.first());
+            return parts.appends.append(request, envelope.first());
         } else if (message instanceof PollRequest request) {
-            return parts.ballot.poll(request, noted.first() == 1);
+            return parts.preVotes.poll(request, envelope.first() == 1);
         } else if (message instanceof VoteRequest request) {
-            return parts.ballot.vote(request);
+            return parts.preVotes.vote(request);
         } else if (message instanceof InstallRequest request) {
             parts.space.check();
             parts.clock.heardLeader(parts.timers.nanos(), 0);
             return raft.getRaftRole().onInstall(request);
         } else if (message instanceof ConfigureRequest request) {
             return raft.getRaftRole().onConfigure(request);
-        } else if (message instanceof String word) {
-            return word(from, word, noted.first());
+        } else if (message instanceof String controlMessage) {
+            return controlMessage(from, controlMessage, envelope.first());
         }
         return member(message);
     }
 
-    private CompletableFuture<String> word(MemberId from, String word, long term) {
-        switch (word) {
-            case HandOver.RELEASE -> parts.handOver.released(from, term);
-            case HandOver.STAND -> {
-                return CompletableFuture.completedFuture(parts.handOver.stand(from, term));
+    private CompletableFuture<String> controlMessage(MemberId from, String controlMessage, long term) {
+        switch (controlMessage) {
+            case LeadershipTransfer.RELEASE -> parts.handOver.onRelease(from, term);
+            case LeadershipTransfer.STAND -> {
+                return CompletableFuture.completedFuture(parts.handOver.onElectionRequest(from, term));
             }
             case VOTERS -> {
                 return voters();
             }
-            case HELLO -> parts.heartbeats.greet(from);
-            default -> throw new IllegalArgumentException("unexpected control message " + word);
+            case HELLO -> parts.heartbeats.onMemberStarted(from);
+            default -> throw new IllegalArgumentException("unexpected control message " + controlMessage);
         }
         return CompletableFuture.completedFuture("");
     }
@@ -179,7 +179,7 @@ final class RaftHandler {
 
     private CompletableFuture<?> member(Object message) {
         if (message instanceof JoinRequest request) {
-            return parts.replica.retired(Ids.node(request.member().memberId()))
+            return parts.replica.retired(MemberIds.node(request.member().memberId()))
                     ? CompletableFuture.completedFuture(RaftLink.RETIRED)
                     : raft.getRaftRole().onJoin(request);
         } else if (message instanceof ReconfigureRequest request) {

@@ -23,7 +23,7 @@ import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** Sends Raft messages, each with an explicit timeout, and records the responses in the quorum clock. Thread-safe. */
-final class RaftLink implements RaftNet.Sender {
+final class RaftLink implements RaftProtocolAdapter.Sender {
     static final String SUBJECT = "raft";
     /** The response to a node that is no longer a member. */
     static final String RETIRED = "retired";
@@ -33,23 +33,29 @@ final class RaftLink implements RaftNet.Sender {
 
     private final PeerTransport transport;
     private final Timers timers;
-    private final Patience patience;
+    private final ElectionBackoff backoff;
     private final QuorumClock clock;
-    private final LeaderLoss loss;
+    private final LeaderLossDetector loss;
     private volatile @Nullable RaftContext context;
-    private volatile @Nullable BiFunction<MemberId, RaftCodec.Noted, CompletableFuture<RaftCodec.Noted>> local;
+    private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
     private volatile boolean closed;
     private volatile boolean retired;
 
-    RaftLink(PeerTransport transport, Timers timers, Patience patience, QuorumClock clock, LeaderLoss loss) {
+    RaftLink(
+            PeerTransport transport,
+            Timers timers,
+            ElectionBackoff backoff,
+            QuorumClock clock,
+            LeaderLossDetector loss) {
         this.transport = transport;
         this.timers = timers;
-        this.patience = patience;
+        this.backoff = backoff;
         this.clock = clock;
         this.loss = loss;
     }
 
-    void attach(RaftContext raft, BiFunction<MemberId, RaftCodec.Noted, CompletableFuture<RaftCodec.Noted>> handler) {
+    void attach(
+            RaftContext raft, BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler) {
         context = raft;
         local = handler;
     }
@@ -70,9 +76,9 @@ final class RaftLink implements RaftNet.Sender {
     @Override
     public <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
         long sent = timers.nanos();
-        CompletableFuture<T> answered = ask(to, message).thenApply(noted -> {
-            noteAnswer(to, message, noted.message(), sent);
-            return answer.cast(noted.message());
+        CompletableFuture<T> answered = request(to, message).thenApply(envelope -> {
+            recordResponse(to, message, envelope.message(), sent);
+            return answer.cast(envelope.message());
         });
         if (message instanceof AppendRequest request) {
             return inTerm(request.term(), answered);
@@ -114,26 +120,26 @@ final class RaftLink implements RaftNet.Sender {
      * Sends {@code message} and completes with the response and its metadata, or fails at the message's timeout at the
      * latest.
      */
-    CompletableFuture<RaftCodec.Noted> ask(MemberId to, Object message) {
-        BiFunction<MemberId, RaftCodec.Noted, CompletableFuture<RaftCodec.Noted>> handler = local;
+    CompletableFuture<RaftCodec.Envelope> request(MemberId to, Object message) {
+        BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler = local;
         if (closed || handler == null) {
             return CompletableFuture.failedFuture(
                     new PeerException(PeerException.Kind.UNREACHABLE, "this log is closed"));
         }
         long note = note(to, message);
         if (to.id().equals(transport.self().value())) {
-            return within(timeout(message), handler.apply(to, new RaftCodec.Noted(message, note, 0)));
+            return within(timeout(message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }
         return transport
-                .request(Ids.node(to), SUBJECT, RaftCodec.encode(message, note, 0), timeout(message))
+                .request(MemberIds.node(to), SUBJECT, RaftCodec.encode(message, note, 0), timeout(message))
                 .toCompletableFuture()
                 .thenApply(bytes -> {
-                    RaftCodec.Noted noted = RaftCodec.decode(bytes);
-                    if (RETIRED.equals(noted.message())) {
+                    RaftCodec.Envelope envelope = RaftCodec.decode(bytes);
+                    if (RETIRED.equals(envelope.message())) {
                         retired = true;
                         throw new IllegalStateException("this node was removed from the cluster");
                     }
-                    return noted;
+                    return envelope;
                 });
     }
 
@@ -162,12 +168,12 @@ final class RaftLink implements RaftNet.Sender {
             return SNAPSHOT_TIMEOUT;
         }
         if (message instanceof PollRequest || message instanceof VoteRequest) {
-            return patience.ballot();
+            return backoff.voteTimeout();
         }
         boolean change = message instanceof JoinRequest
                 || message instanceof LeaveRequest
                 || message instanceof ReconfigureRequest;
-        return change ? CHANGE_TIMEOUT : patience.request();
+        return change ? CHANGE_TIMEOUT : backoff.requestTimeout();
     }
 
     /**
@@ -178,7 +184,7 @@ final class RaftLink implements RaftNet.Sender {
         long now = timers.nanos();
         long quorum = clock.asLeader(
                 raft.getCluster().getMember().memberId(), raft.getCluster().getMembers(), now);
-        long heard = transport.lastHeard(Ids.node(to));
+        long heard = transport.lastHeard(MemberIds.node(to));
         long answered = now - clock.answered(to, heard);
         return Math.max(now - quorum, heard == 0 ? answered : Math.min(answered, now - heard));
     }
@@ -197,7 +203,7 @@ final class RaftLink implements RaftNet.Sender {
         return message instanceof PollRequest && loss.leaderRefuses() ? 1 : 0;
     }
 
-    private void noteAnswer(MemberId from, Object message, Object answer, long sent) {
+    private void recordResponse(MemberId from, Object message, Object answer, long sent) {
         RaftContext raft = context;
         if (raft == null
                 || !(message instanceof AppendRequest request)
@@ -210,7 +216,7 @@ final class RaftLink implements RaftNet.Sender {
         if (response.term() == request.term()) {
             clock.acknowledged(from, sent);
         }
-        if (Guards.wantsSnapshot(request, response)) {
+        if (RaftSafetyGuards.wantsSnapshot(request, response)) {
             // The member rejected entries that follow a gap in its log. It lacks the snapshot that Atomix believes it
             // has sent.
             raft.getThreadContext().execute(() -> {

@@ -36,15 +36,15 @@ final class ReplicatedMachine {
 
     private final StateMachine machine;
     private final AppliedIndex applied;
-    private final Halt halt;
+    private final ProcessHalter halt;
     private final Runnable changed;
-    private final Dedup dedup = new Dedup();
+    private final BatchDeduplicator dedup = new BatchDeduplicator();
     private final Set<Long> retiring = new LinkedHashSet<>();
     private volatile Set<Long> retired = Set.of();
     private volatile long position;
     private long raftIndex;
 
-    ReplicatedMachine(StateMachine machine, AppliedIndex applied, Halt halt, Runnable changed) {
+    ReplicatedMachine(StateMachine machine, AppliedIndex applied, ProcessHalter halt, Runnable changed) {
         this.machine = machine;
         this.applied = applied;
         this.halt = halt;
@@ -58,12 +58,12 @@ final class ReplicatedMachine {
 
     /** Returns whether the node was removed, in which case its ID may not join again. Thread-safe. */
     boolean retired(NodeId node) {
-        return retired.contains(Ids.number(node));
+        return retired.contains(MemberIds.number(node));
     }
 
     byte[] apply(long index, byte[] entry) {
         Batch batch = Batch.decode(entry);
-        byte[] results = dedup.repeated(batch);
+        byte[] results = dedup.duplicateResults(batch);
         if (results == null) {
             results = switch (batch.kind()) {
                 case COMMANDS -> commands(batch);
@@ -82,25 +82,26 @@ final class ReplicatedMachine {
         List<byte[]> results = new ArrayList<>(batch.commands().size());
         for (byte[] command : batch.commands()) {
             long next = position + 1;
-            results.add(one(next, command));
+            results.add(applyCommand(next, command));
             position = next;
         }
-        machine.settled();
+        machine.batchApplied();
         return Batch.encodeResults(results);
     }
 
-    private byte[] one(long index, byte[] command) {
+    private byte[] applyCommand(long index, byte[] command) {
         try {
-            return Outcome.done(machine.apply(index, command));
+            return CommandResultCodec.done(machine.apply(index, command));
         } catch (RuntimeException bug) {
             // Every node fails identically at this index, so the replicas stay equal. The caller receives the failure.
             LOG.error("Command {} failed in the state machine", index, bug);
-            return Outcome.failed(bug.toString());
+            return CommandResultCodec.failed(bug.toString());
         }
     }
 
     private byte[] barriers(Batch batch) {
-        byte[] here = Outcome.done(ByteBuffer.allocate(8).putLong(position).array());
+        byte[] here =
+                CommandResultCodec.done(ByteBuffer.allocate(8).putLong(position).array());
         return Batch.encodeResults(Collections.nCopies(batch.commands().size(), here));
     }
 
@@ -114,7 +115,7 @@ final class ReplicatedMachine {
             retiring.remove(retiring.iterator().next());
         }
         retired = Set.copyOf(retiring);
-        return Batch.encodeResults(Collections.nCopies(batch.commands().size(), Outcome.done(new byte[0])));
+        return Batch.encodeResults(Collections.nCopies(batch.commands().size(), CommandResultCodec.done(new byte[0])));
     }
 
     /**
@@ -124,7 +125,7 @@ final class ReplicatedMachine {
         try {
             CAPTURED.set(image());
         } catch (IOException | RuntimeException failure) {
-            throw unwritten(failure);
+            throw haltOnWriteFailure(failure);
         }
     }
 
@@ -155,7 +156,7 @@ final class ReplicatedMachine {
     }
 
     /** Stops the process, so that an incomplete snapshot cannot replace the log. */
-    IllegalStateException unwritten(Exception failure) {
+    IllegalStateException haltOnWriteFailure(Exception failure) {
         LOG.error(
                 "Cannot write a snapshot of the replicated state; this node stops before it damages its log", failure);
         halt.halt("cannot write a snapshot");
@@ -165,7 +166,7 @@ final class ReplicatedMachine {
     /** Restores the state from a snapshot. {@code rest} is positioned after the header and is streamed. */
     void restore(byte[] header, InputStream rest) {
         try {
-            CheckedBody body = CheckedBody.of(header, rest);
+            SnapshotBody body = SnapshotBody.of(header, rest);
             DataInputStream in = new DataInputStream(new BufferedInputStream(body, 1 << 16));
             long restored = in.readLong();
             raftIndex = in.readLong();
@@ -180,7 +181,7 @@ final class ReplicatedMachine {
             }
             retired = Set.copyOf(retiring);
             position = restored;
-            machine.settled();
+            machine.batchApplied();
         } catch (IOException | RuntimeException failure) {
             LOG.error(
                     "Cannot read a snapshot of the replicated state; this node stops: {}",

@@ -21,7 +21,7 @@ final class SegmentScan {
     static final int HEADER = 64;
     private static final int VERSION = 1;
     private static final int RECORD_HEADER = 4 + 4;
-    private static final int PIECE = 64 << 10;
+    private static final int CHUNK_BYTES = 64 << 10;
     private static final byte[] ZEROS = new byte[4096];
     private static final Serializer ENTRIES = Serializer.using(RaftNamespaces.RAFT_STORAGE);
 
@@ -50,7 +50,7 @@ final class SegmentScan {
     }
 
     /** Returns whether the file was created but its header never written. Nothing in such a file was acknowledged. */
-    static boolean unborn(Path file) throws IOException {
+    static boolean isNeverWritten(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return isZero(in.readNBytes(HEADER), 0) && isZero(in.readAllBytes(), 0);
         }
@@ -60,7 +60,7 @@ final class SegmentScan {
         byte[] bytes = read(file);
         if (bytes.length < HEADER) {
             throw new LogException(
-                    file + " is truncated: " + bytes.length + " bytes are fewer than its header." + DiskCheck.ADVICE);
+                    file + " is truncated: " + bytes.length + " bytes are fewer than its header." + LogVerifier.ADVICE);
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int version = in.getInt();
@@ -70,11 +70,11 @@ final class SegmentScan {
         if (version != VERSION
                 || first < 1
                 || !file.getFileName().toString().equals(LogDirectory.PREFIX + "-" + id + ".log")) {
-            throw new LogException(file + " is damaged at position 0: its header cannot be read." + DiskCheck.ADVICE);
+            throw new LogException(file + " is damaged at position 0: its header cannot be read." + LogVerifier.ADVICE);
         }
         if (bytes.length < size) {
             throw new LogException(
-                    file + " is truncated: " + bytes.length + " of " + size + " bytes are there." + DiskCheck.ADVICE);
+                    file + " is truncated: " + bytes.length + " of " + size + " bytes are there." + LogVerifier.ADVICE);
         }
         Reading reading = new Reading(first);
         reading.run(bytes, entryBytes);
@@ -85,8 +85,8 @@ final class SegmentScan {
     private static byte[] read(Path file) throws IOException {
         byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
         try (InputStream in = Files.newInputStream(file)) {
-            for (int at = 0; at < bytes.length; at += PIECE) {
-                in.readNBytes(bytes, at, Math.min(PIECE, bytes.length - at));
+            for (int at = 0; at < bytes.length; at += CHUNK_BYTES) {
+                in.readNBytes(bytes, at, Math.min(CHUNK_BYTES, bytes.length - at));
             }
         }
         return bytes;

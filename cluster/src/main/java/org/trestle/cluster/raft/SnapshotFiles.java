@@ -19,12 +19,12 @@ import org.trestle.cluster.log.StateMachine;
 final class SnapshotFiles extends SnapshotStore {
     private static final String UNFINISHED = ".part";
 
-    private final AtomicLong arrived = new AtomicLong();
+    private final AtomicLong receivedBytes = new AtomicLong();
     private final RaftStorage storage;
     private final ReplicatedMachine replica;
 
     /** A task that writes to disk. */
-    interface Writing {
+    interface WriteTask {
         void run() throws IOException;
     }
 
@@ -59,12 +59,12 @@ final class SnapshotFiles extends SnapshotStore {
     }
 
     /** Returns the total snapshot bytes received from other nodes, which shows whether a transfer makes progress. */
-    long arrived() {
-        return arrived.get();
+    long receivedBytes() {
+        return receivedBytes.get();
     }
 
-    void arrived(int bytes) {
-        arrived.addAndGet(bytes);
+    void receivedBytes(int bytes) {
+        receivedBytes.addAndGet(bytes);
     }
 
     StateMachine.@Nullable Image captured() {
@@ -72,7 +72,7 @@ final class SnapshotFiles extends SnapshotStore {
     }
 
     /** Runs the task on a new thread. A failure stops the process. */
-    CompletableFuture<Void> inBackground(Writing writing) {
+    CompletableFuture<Void> inBackground(WriteTask writing) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         new Thread(
                         () -> {
@@ -84,7 +84,7 @@ final class SnapshotFiles extends SnapshotStore {
                                         closed); // closed together with the log; the partial file is deleted at the
                                 // next start
                             } catch (IOException | RuntimeException failure) {
-                                done.completeExceptionally(replica.unwritten(failure));
+                                done.completeExceptionally(replica.haltOnWriteFailure(failure));
                             }
                         },
                         "raft-snapshot")

@@ -20,7 +20,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.StateMachine;
 
 /**
@@ -90,7 +90,7 @@ final class SnapshotOnDisk extends Snapshot {
         try {
             write(ByteBuffer.wrap(piece));
             if (state == null) {
-                files.arrived(piece.length);
+                files.receivedBytes(piece.length);
             }
             unflushed += piece.length;
             if (unflushed >= FLUSH) {
@@ -129,9 +129,9 @@ final class SnapshotOnDisk extends Snapshot {
 
     private void append(StateMachine.Image image) throws IOException {
         long header = channel.position();
-        channel.position(header + CheckedBody.HEADER);
+        channel.position(header + SnapshotBody.HEADER);
         OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
-        byte[] fields = CheckedBody.write(image, out);
+        byte[] fields = SnapshotBody.write(image, out);
         out.flush();
         channel.write(ByteBuffer.wrap(fields), header);
         channel.write(ByteBuffer.allocate(4).putInt(0, (int) (channel.position() - PART_AT - 4)), PART_AT);
@@ -155,7 +155,7 @@ final class SnapshotOnDisk extends Snapshot {
             channel.close();
             if (!files.has(index())) { // otherwise Atomix deletes this snapshot
                 file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
-                Durable.force(whole.resolveSibling(""));
+                DurableFiles.force(whole.resolveSibling(""));
             }
         } catch (IOException failure) {
             throw new StorageException(failure);

@@ -30,7 +30,8 @@ final class SnapshotScan {
     }
 
     static SnapshotScan of(Path file) throws LogException, IOException {
-        try (Positioned at = new Positioned(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
+        try (PositionTrackingStream at =
+                        new PositionTrackingStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
                 DataInputStream in = new DataInputStream(at)) {
             long size = Files.size(file);
             byte[] header = in.readNBytes(HEADER);
@@ -57,7 +58,7 @@ final class SnapshotScan {
         }
     }
 
-    private static void service(Path file, Positioned at, DataInputStream in, long end)
+    private static void service(Path file, PositionTrackingStream at, DataInputStream in, long end)
             throws LogException, IOException {
         int length = in.readInt();
         if (length != end - at.position) {
@@ -76,7 +77,7 @@ final class SnapshotScan {
         }
         long ours = at.position;
         try {
-            CheckedBody body = CheckedBody.of(in.readNBytes(CheckedBody.HEADER), in);
+            SnapshotBody body = SnapshotBody.of(in.readNBytes(SnapshotBody.HEADER), in);
             if (body.left() != end - at.position) {
                 throw new IOException("the length is wrong");
             }
@@ -86,7 +87,8 @@ final class SnapshotScan {
         }
     }
 
-    private static void names(Path file, Positioned at, DataInputStream in) throws LogException, IOException {
+    private static void names(Path file, PositionTrackingStream at, DataInputStream in)
+            throws LogException, IOException {
         in.skipNBytes(8);
         long position = at.position;
         if (!string(in).equals(MachineType.NAME) || !string(in).equals(MachineType.SERVICE)) {
@@ -99,14 +101,14 @@ final class SnapshotScan {
     }
 
     private static LogException damaged(Path file, long position, String how) {
-        return new LogException(file + " is damaged at position " + position + ": " + how + "." + DiskCheck.ADVICE);
+        return new LogException(file + " is damaged at position " + position + ": " + how + "." + LogVerifier.ADVICE);
     }
 
     /** An input stream that tracks its position. */
-    private static final class Positioned extends FilterInputStream {
+    private static final class PositionTrackingStream extends FilterInputStream {
         private long position;
 
-        Positioned(InputStream in) {
+        PositionTrackingStream(InputStream in) {
             super(in);
         }
 

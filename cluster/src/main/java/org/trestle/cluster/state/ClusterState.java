@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Heirs.Heir;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.cluster.log.StateMachine;
@@ -74,8 +74,8 @@ public final class ClusterState implements StateMachine {
     }
 
     @Override
-    public void settled() {
-        settled.tell(Runnable::run);
+    public void batchApplied() {
+        settled.notifyEach(Runnable::run);
     }
 
     private Reply run(long index, Command command) {
@@ -90,7 +90,7 @@ public final class ClusterState implements StateMachine {
                     ? run(index, new Command.Write(write.change()))
                     : deposed(index);
         } else if (command instanceof Command.WriteStaged staged) {
-            Reply reply = Staged.apply(index, staged, tables);
+            Reply reply = StagedChange.apply(index, staged, tables);
             budget.level(level());
             return reply;
         } else if (command instanceof Command.Bind bind) {
@@ -128,34 +128,35 @@ public final class ClusterState implements StateMachine {
         return Reply.of(Reply.Status.DEPOSED, index);
     }
 
-    /** {@code isBack} is true if this entry starts the node's next epoch. */
-    private Reply node(NodeId node, NodeView.Outcome outcome, boolean isBack) {
-        return node(node, outcome, heir(node), isBack);
+    /** {@code startsNewEpoch} is true if this entry starts the node's next epoch. */
+    private Reply node(NodeId node, NodeView.Outcome outcome, boolean startsNewEpoch) {
+        return node(node, outcome, standbyOf(node), startsNewEpoch);
     }
 
     /** {@code holder} is the node on which the sessions of the ended epoch wait, or null if they end with it. */
-    private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean isBack) {
-        Runnable ended =
-                outcome.ends() ? sessions.end(node, holder, isBack && level() >= Cluster.LASTING_HEIRS) : () -> {};
+    private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
+        Runnable ended = outcome.ends()
+                ? sessions.end(node, holder, startsNewEpoch && level() >= Cluster.LEVEL_DURABLE_STANDBY)
+                : () -> {};
         outcome.begins().run();
         ended.run();
         limit();
-        outcome.telling().run();
+        outcome.notification().run();
         return outcome.reply();
     }
 
     /**
      * Returns the standby that takes over the sessions of a node whose epoch has ended, or null if the sessions end.
      */
-    private @Nullable NodeId heir(NodeId node) {
-        Heir heir = StateHeirs.read(tables.table(StateBudget.TABLE).get(StateHeirs.key(node)));
-        return heir != null
-                        && level() >= Levels.HEIRS
-                        && !heir.node().equals(node)
-                        && (level() >= Cluster.LASTING_HEIRS
-                                ? nodes.unbroken(heir.node(), heir.epoch())
-                                : nodes.current(heir.node(), heir.epoch()))
-                ? heir.node()
+    private @Nullable NodeId standbyOf(NodeId node) {
+        Standby standbyOf = StandbySelector.read(tables.table(StateBudget.TABLE).get(StandbySelector.key(node)));
+        return standbyOf != null
+                        && level() >= FeatureLevel.STANDBY
+                        && !standbyOf.node().equals(node)
+                        && (level() >= Cluster.LEVEL_DURABLE_STANDBY
+                                ? nodes.notLostSince(standbyOf.node(), standbyOf.epoch())
+                                : nodes.current(standbyOf.node(), standbyOf.epoch()))
+                ? standbyOf.node()
                 : null;
     }
 
@@ -165,38 +166,41 @@ public final class ClusterState implements StateMachine {
     }
 
     /** Returns the size and the limit of the state. Thread-safe. */
-    public StateUse use() {
+    public StateUsage use() {
         return budget.use();
     }
 
-    /** Returns the feature level that all members support; see {@link Levels}. Thread-safe. */
+    /** Returns the feature level that all members support; see {@link FeatureLevel}. Thread-safe. */
     public int level() {
-        return Levels.least(nodes.members(), tables.table(StateBudget.TABLE));
+        return FeatureLevel.lowest(nodes.members(), tables.table(StateBudget.TABLE));
     }
 
     /**
      * Returns a change that records the member's memory limit and feature level and deletes the rows of removed
      * members, or null if nothing would change.
      */
-    public @Nullable Change bears(NodeId member, long bytes) {
+    public @Nullable Change memberRowsChange(NodeId member, long bytes) {
         SortedRows rows = tables.table(StateBudget.TABLE);
         Row known = rows.get(StateBudget.key(member));
         Change.Builder change = Change.of();
-        boolean news = known == null || !Arrays.equals(known.value(), StateBudget.row(bytes));
-        if (news) {
+        boolean changed = known == null || !Arrays.equals(known.value(), StateBudget.row(bytes));
+        if (changed) {
             change.put(StateBudget.TABLE, StateBudget.key(member), StateBudget.row(bytes));
         }
-        news |= Levels.say(change, rows, member, Levels.OWN);
+        changed |= FeatureLevel.record(change, rows, member, FeatureLevel.CURRENT);
         for (NodeId gone : nodes.removed()) {
             for (String key : List.of(
-                    StateBudget.key(gone), Levels.key(gone), StateHeirs.key(gone), StateHeirs.willingKey(gone))) {
+                    StateBudget.key(gone),
+                    FeatureLevel.key(gone),
+                    StandbySelector.key(gone),
+                    StandbySelector.acceptsReplicasKey(gone))) {
                 if (rows.get(key) != null) {
                     change.delete(StateBudget.TABLE, key);
-                    news = true;
+                    changed = true;
                 }
             }
         }
-        return news ? change.build() : null;
+        return changed ? change.build() : null;
     }
 
     @Override
@@ -232,18 +236,18 @@ public final class ClusterState implements StateMachine {
         synchronized (applying) {
             replace(0, Snapshot.EMPTY);
         }
-        settled();
+        batchApplied();
     }
 
     private void replace(long index, Snapshot snapshot) {
         TreeSet<NodeId> lost = new TreeSet<>();
-        Runnable nodesTelling = nodes.replace(snapshot.nodes(), lost);
-        Runnable tablesTelling = tables.replace(snapshot.tables());
-        Runnable sessionsTelling = sessions.replace(snapshot.sessions(), lost);
+        Runnable notifyNodes = nodes.replace(snapshot.nodes(), lost);
+        Runnable notifyTables = tables.replace(snapshot.tables());
+        Runnable notifySessions = sessions.replace(snapshot.sessions(), lost);
         limit();
-        tablesTelling.run();
-        sessionsTelling.run();
-        nodesTelling.run();
+        notifyTables.run();
+        notifySessions.run();
+        notifyNodes.run();
         appliedIndex = index;
     }
 
@@ -347,7 +351,7 @@ public final class ClusterState implements StateMachine {
 
     /** Returns whether no client or component is connected to any node. */
     @Override
-    public boolean isAtRest() {
+    public boolean isIdle() {
         return sessions.isEmpty();
     }
 
@@ -359,7 +363,7 @@ public final class ClusterState implements StateMachine {
         return tables.watch(table, watcher);
     }
 
-    Subscription onSettled(Runnable task) {
+    Subscription onBatchApplied(Runnable task) {
         return settled.add(task);
     }
 

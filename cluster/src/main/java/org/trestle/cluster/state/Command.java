@@ -13,7 +13,7 @@ sealed interface Command {
     /** A write that takes effect only while {@code epoch} of the node lasts. Requires feature level 5. */
     record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
 
-    /** Atomically applies a change whose {@code pieces} are stored in {@link Staged#TABLE}. */
+    /** Atomically applies a change whose {@code pieces} are stored in {@link StagedChange#TABLE}. */
     record WriteStaged(String name, int pieces) implements Command {}
 
     record Bind(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)
@@ -22,9 +22,9 @@ sealed interface Command {
     /**
      * A bind that fails if the JID is in use, except by one given session.
      *
-     * @param instead the session that may be replaced, or the binding session itself if there is none
+     * @param replaceable the session that may be replaced, or the binding session itself if there is none
      */
-    record BindFree(Bind bind, String instead) implements Command {}
+    record BindFree(Bind bind, String replaceable) implements Command {}
 
     record Update(NodeId node, long epoch, String account, String resource, String session, byte[] attributes)
             implements Command {}

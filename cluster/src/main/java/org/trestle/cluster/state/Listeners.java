@@ -35,7 +35,7 @@ final class Listeners<L> {
     }
 
     /** Must be called on the apply thread. */
-    void tell(Consumer<L> event) {
+    void notifyEach(Consumer<L> event) {
         for (Entry<L> entry : entries) {
             try {
                 event.accept(entry.listener);

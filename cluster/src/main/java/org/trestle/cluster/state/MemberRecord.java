@@ -12,6 +12,6 @@ import org.trestle.cluster.api.NodeId;
  */
 public record MemberRecord(NodeId id, String name, NodeAddress cluster, NodeAddress client) {
     public MemberRecord {
-        Limits.text("the node's name", name, Limits.NAME_BYTES);
+        StateLimits.text("the node's name", name, StateLimits.NAME_BYTES);
     }
 }

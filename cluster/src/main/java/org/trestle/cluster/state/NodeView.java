@@ -44,9 +44,9 @@ final class NodeView implements NodeEpochs {
      * @param begins starts the next epoch after those bindings are gone, so that stanzas for an old session are never
      *     sent to the new epoch
      */
-    record Outcome(Reply reply, boolean ends, Runnable begins, Runnable telling) {
-        Outcome(Reply reply, boolean ends, Runnable telling) {
-            this(reply, ends, () -> {}, telling);
+    record Outcome(Reply reply, boolean ends, Runnable begins, Runnable notification) {
+        Outcome(Reply reply, boolean ends, Runnable notification) {
+            this(reply, ends, () -> {}, notification);
         }
 
         static Outcome none(Status status, long index, String detail) {
@@ -82,7 +82,7 @@ final class NodeView implements NodeEpochs {
      * Returns whether the node is up and has not been declared lost since {@code epoch} began. It may have started
      * later epochs.
      */
-    boolean unbroken(NodeId node, long epoch) {
+    boolean notLostSince(NodeId node, long epoch) {
         NodeRecord record = records.get(node);
         return record != null && record.up() && record.lostAt < epoch;
     }
@@ -114,8 +114,8 @@ final class NodeView implements NodeEpochs {
         if (holder != null && holder.up()) {
             return Outcome.none(Status.ADDRESS_TAKEN, index, holder.node.value());
         }
-        if (old == null && holder == null && members.size() >= Limits.MEMBERS) {
-            return Outcome.none(Status.REJECTED, index, "there are " + Limits.MEMBERS + " members already");
+        if (old == null && holder == null && members.size() >= StateLimits.MEMBERS) {
+            return Outcome.none(Status.REJECTED, index, "there are " + StateLimits.MEMBERS + " members already");
         }
         if (holder != null) {
             records.put(holder.node, new NodeRecord(holder.node, holder.epoch, index, null));
@@ -130,9 +130,9 @@ final class NodeView implements NodeEpochs {
         };
         return new Outcome(Reply.of(Status.APPLIED, index), ends, begins, () -> {
             if (holder != null) {
-                listeners.tell(listener -> listener.gone(holder.node));
+                listeners.notifyEach(listener -> listener.gone(holder.node));
             }
-            listeners.tell(listener -> listener.up(member, index));
+            listeners.notifyEach(listener -> listener.up(member, index));
         });
     }
 
@@ -144,7 +144,9 @@ final class NodeView implements NodeEpochs {
         }
         records.put(node, new NodeRecord(node, epoch, index, member));
         return new Outcome(
-                Reply.of(Status.APPLIED, index), true, () -> listeners.tell(listener -> listener.lost(member, index)));
+                Reply.of(Status.APPLIED, index),
+                true,
+                () -> listeners.notifyEach(listener -> listener.lost(member, index)));
     }
 
     Outcome gone(long index, NodeId node) {
@@ -158,7 +160,7 @@ final class NodeView implements NodeEpochs {
         return new Outcome(
                 Reply.of(Status.APPLIED, index),
                 old != null && old.up(),
-                () -> listeners.tell(listener -> listener.gone(node)));
+                () -> listeners.notifyEach(listener -> listener.gone(node)));
     }
 
     /**
@@ -174,7 +176,7 @@ final class NodeView implements NodeEpochs {
         }
         records.keySet().retainAll(kept);
         refresh();
-        List<Runnable> tellings = new ArrayList<>();
+        List<Runnable> notifications = new ArrayList<>();
         for (NodeRecord old : before) {
             MemberRecord member = old.member;
             NodeRecord now = records.get(old.node);
@@ -182,19 +184,19 @@ final class NodeView implements NodeEpochs {
                 lost.add(old.node);
             }
             if (member != null && (now == null || now.member == null)) {
-                tellings.add(() -> listeners.tell(listener -> listener.gone(old.node)));
+                notifications.add(() -> listeners.notifyEach(listener -> listener.gone(old.node)));
             } else if (member != null && now != null && old.up() && !now.up()) {
-                tellings.add(() -> listeners.tell(listener -> listener.lost(member, now.lostAt)));
+                notifications.add(() -> listeners.notifyEach(listener -> listener.lost(member, now.lostAt)));
             }
         }
         Set<NodeRecord> known = Set.copyOf(before);
         for (NodeRecord now : content) {
             MemberRecord member = now.member;
             if (member != null && now.up() && !known.contains(now)) {
-                tellings.add(() -> listeners.tell(listener -> listener.up(member, now.epoch)));
+                notifications.add(() -> listeners.notifyEach(listener -> listener.up(member, now.epoch)));
             }
         }
-        return () -> tellings.forEach(Runnable::run);
+        return () -> notifications.forEach(Runnable::run);
     }
 
     private @Nullable NodeRecord holder(NodeAddress cluster, NodeId except) {
@@ -216,7 +218,7 @@ final class NodeView implements NodeEpochs {
                 .filter(record -> record.member == null)
                 .sorted(Comparator.comparingLong(NodeRecord::lostAt))
                 .toList();
-        for (NodeRecord oldest : removed.subList(0, Math.max(0, removed.size() - Limits.REMOVED))) {
+        for (NodeRecord oldest : removed.subList(0, Math.max(0, removed.size() - StateLimits.REMOVED))) {
             records.remove(oldest.node);
         }
     }

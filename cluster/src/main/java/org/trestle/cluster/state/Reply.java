@@ -60,7 +60,7 @@ record Reply(Status status, long index, String detail) {
         try {
             DataOutputStream out = new DataOutputStream(bytes);
             out.writeByte(status.code);
-            Wire.number(out, index);
+            StateEncoding.number(out, index);
             out.write(detail.getBytes(StandardCharsets.UTF_8));
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -72,7 +72,7 @@ record Reply(Status status, long index, String detail) {
         try {
             DataInputStream in = new DataInputStream(new ByteArrayInputStream(reply));
             int code = in.readUnsignedByte();
-            long index = Wire.number(in, Long.MAX_VALUE);
+            long index = StateEncoding.number(in, Long.MAX_VALUE);
             int left = in.available(); // readAllBytes() would allocate 8 KiB per reply
             String detail = new String(reply, reply.length - left, left, StandardCharsets.UTF_8);
             Status status = Status.of(code);

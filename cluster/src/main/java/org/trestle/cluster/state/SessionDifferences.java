@@ -17,11 +17,11 @@ import org.trestle.cluster.api.NodeId;
 record SessionDifferences(SessionView.Content before, SessionView.Content after, Set<NodeId> lost) {
 
     /** Reports all removals and then all additions, each in log order. */
-    void tell(Listeners<Listener> listeners) {
+    void notifyListeners(Listeners<Listener> listeners) {
         if (listeners.isEmpty()) {
             return;
         }
-        new TreeSet<>(lost).forEach(node -> listeners.tell(listener -> listener.nodeLost(node)));
+        new TreeSet<>(lost).forEach(node -> listeners.notifyEach(listener -> listener.nodeLost(node)));
         bindings(listeners);
         attachments(listeners);
     }
@@ -33,24 +33,24 @@ record SessionDifferences(SessionView.Content before, SessionView.Content after,
         for (Binding old : before.bindings()) {
             then.put(jid(old), old);
             Binding current = now.get(jid(old));
-            if (current == null || !isOne(old, current)) {
+            if (current == null || !isSameSession(old, current)) {
                 Cause cause = cause(old.node(), current);
-                listeners.tell(listener -> listener.unbound(old, cause));
+                listeners.notifyEach(listener -> listener.unbound(old, cause));
             }
         }
         for (Binding current : after.bindings()) {
             Binding old = then.get(jid(current));
-            if (old == null || !isOne(old, current)) {
-                listeners.tell(listener -> listener.bound(current));
+            if (old == null || !isSameSession(old, current)) {
+                listeners.notifyEach(listener -> listener.bound(current));
                 continue;
             }
             if (current.waiting() && !old.waiting()) {
-                listeners.tell(listener -> listener.waits(old, current));
+                listeners.notifyEach(listener -> listener.suspended(old, current));
             } else if (!current.waiting() && (old.waiting() || !old.node().equals(current.node()))) {
-                listeners.tell(listener -> listener.moved(old, current));
+                listeners.notifyEach(listener -> listener.moved(old, current));
             }
             if (!Arrays.equals(old.attributes(), current.attributes())) {
-                listeners.tell(listener -> listener.updated(old, current));
+                listeners.notifyEach(listener -> listener.updated(old, current));
             }
         }
     }
@@ -60,12 +60,12 @@ record SessionDifferences(SessionView.Content before, SessionView.Content after,
         Set<Attachment> then = Set.copyOf(before.attachments());
         for (Attachment old : before.attachments()) {
             if (!now.contains(old)) {
-                listeners.tell(listener -> listener.detached(old, cause(old.node(), null)));
+                listeners.notifyEach(listener -> listener.detached(old, cause(old.node(), null)));
             }
         }
         for (Attachment current : after.attachments()) {
             if (!then.contains(current)) {
-                listeners.tell(listener -> listener.attached(current));
+                listeners.notifyEach(listener -> listener.attached(current));
             }
         }
     }
@@ -82,7 +82,7 @@ record SessionDifferences(SessionView.Content before, SessionView.Content after,
     }
 
     /** Returns whether both bindings belong to the same session, regardless of its node. */
-    private static boolean isOne(Binding one, Binding other) {
+    private static boolean isSameSession(Binding one, Binding other) {
         return one.index() == other.index() && one.session().equals(other.session());
     }
 }

@@ -92,28 +92,29 @@ final class SessionView {
     Reply bind(long index, Command.Bind bind) {
         Binding old = binding(bind.account(), bind.resource());
         List<Binding> rest = bindings(bind.account());
-        if (old == null && (rest.size() >= Limits.RESOURCES || size() >= Limits.BINDINGS)) {
+        if (old == null && (rest.size() >= StateLimits.RESOURCES || size() >= StateLimits.BINDINGS)) {
             return new Reply(
                     Status.REJECTED, index, bind.account() + " has too many resources, or the directory is full");
         }
-        Binding made =
+        Binding created =
                 new Binding(bind.account(), bind.resource(), bind.node(), bind.session(), bind.attributes(), index);
-        String full = budget.refusal(Share.SESSIONS, Memory.of(made) - (old == null ? 0 : Memory.of(old)));
+        String full =
+                budget.refusal(StateShare.SESSIONS, StateMemory.of(created) - (old == null ? 0 : StateMemory.of(old)));
         if (full != null) {
             return new Reply(Status.FULL, index, full);
         }
-        add(made);
+        add(created);
         if (old != null) {
-            listeners.tell(listener -> listener.unbound(old, Cause.REPLACED));
+            listeners.notifyEach(listener -> listener.unbound(old, Cause.REPLACED));
         }
-        listeners.tell(listener -> listener.bound(made));
+        listeners.notifyEach(listener -> listener.bound(created));
         return Reply.of(Status.APPLIED, index);
     }
 
     /** Returns {@link Status#CONFLICT} if the JID belongs to a session other than the one that may be replaced. */
     Reply bindFree(long index, Command.BindFree free) {
         Binding old = binding(free.bind().account(), free.bind().resource());
-        return old == null || old.session().equals(free.instead())
+        return old == null || old.session().equals(free.replaceable())
                 ? bind(index, free.bind())
                 : new Reply(Status.CONFLICT, index, old.session());
     }
@@ -130,14 +131,14 @@ final class SessionView {
                 before.session(),
                 update.attributes(),
                 before.index());
-        long growth = Memory.of(after) - Memory.of(before);
-        String full = budget.refusal(Share.SESSIONS, growth);
+        long growth = StateMemory.of(after) - StateMemory.of(before);
+        String full = budget.refusal(StateShare.SESSIONS, growth);
         if (full != null) {
             return new Reply(Status.FULL, index, full);
         }
         budget.addSessions(growth);
         replace(before, after);
-        listeners.tell(listener -> listener.updated(before, after));
+        listeners.notifyEach(listener -> listener.updated(before, after));
         return Reply.of(Status.APPLIED, index);
     }
 
@@ -154,7 +155,7 @@ final class SessionView {
         }
         Binding after = before.at(move.node(), false);
         replace(before, after);
-        listeners.tell(listener -> listener.moved(before, after));
+        listeners.notifyEach(listener -> listener.moved(before, after));
         return Reply.of(Status.APPLIED, index);
     }
 
@@ -172,7 +173,7 @@ final class SessionView {
             return Reply.of(Status.NOTHING, index);
         }
         drop(owned);
-        listeners.tell(listener -> listener.unbound(owned, Cause.CLOSED));
+        listeners.notifyEach(listener -> listener.unbound(owned, Cause.CLOSED));
         return Reply.of(Status.APPLIED, index);
     }
 
@@ -181,16 +182,16 @@ final class SessionView {
         if (old != null) {
             return Reply.of(Status.NOTHING, old.index());
         }
-        if (attachments(attach.domain()).size() >= Limits.CONNECTIONS || connections >= Limits.ATTACHMENTS) {
+        if (attachments(attach.domain()).size() >= StateLimits.CONNECTIONS || connections >= StateLimits.ATTACHMENTS) {
             return new Reply(Status.REJECTED, index, attach.domain() + " has too many connections");
         }
-        Attachment made = new Attachment(attach.domain(), attach.node(), attach.connection(), index);
-        String full = budget.refusal(Share.SESSIONS, Memory.of(made));
+        Attachment created = new Attachment(attach.domain(), attach.node(), attach.connection(), index);
+        String full = budget.refusal(StateShare.SESSIONS, StateMemory.of(created));
         if (full != null) {
             return new Reply(Status.FULL, index, full);
         }
-        add(made);
-        listeners.tell(listener -> listener.attached(made));
+        add(created);
+        listeners.notifyEach(listener -> listener.attached(created));
         return Reply.of(Status.APPLIED, index);
     }
 
@@ -200,26 +201,27 @@ final class SessionView {
             return Reply.of(Status.NOTHING, index);
         }
         drop(gone);
-        listeners.tell(listener -> listener.detached(gone, Cause.CLOSED));
+        listeners.notifyEach(listener -> listener.detached(gone, Cause.CLOSED));
         return Reply.of(Status.APPLIED, index);
     }
 
     /**
      * Removes the node's bindings and attachments. If there is a standby, the sessions wait there instead. Sessions
-     * that were already waiting on this node end unless {@code keeps} is set, because no other node has their replicas.
+     * that were already waiting on this node end unless {@code keepWaiting} is set, because no other node has their replicas.
      * The returned task notifies listeners.
      */
-    Runnable end(NodeId node, @Nullable NodeId heir, boolean keeps) {
+    Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
         List<Binding> left =
-                heir == null ? List.of() : bindings(binding -> binding.node().equals(node) && !binding.waiting());
+                standby == null ? List.of() : bindings(binding -> binding.node().equals(node) && !binding.waiting());
         List<Binding> waiting = new ArrayList<>();
-        if (heir != null) {
-            left.forEach(before -> waiting.add(before.at(heir, true)));
+        if (standby != null) {
+            left.forEach(before -> waiting.add(before.at(standby, true)));
             for (int i = 0; i < waiting.size(); i++) {
                 replace(left.get(i), waiting.get(i));
             }
         }
-        List<Binding> bindings = bindings(binding -> binding.node().equals(node) && !(keeps && binding.waiting()));
+        List<Binding> bindings =
+                bindings(binding -> binding.node().equals(node) && !(keepWaiting && binding.waiting()));
         List<Attachment> attachments = components.values().stream()
                 .flatMap(List::stream)
                 .filter(attachment -> attachment.node().equals(node))
@@ -228,15 +230,15 @@ final class SessionView {
         bindings.forEach(this::drop);
         attachments.forEach(this::drop);
         return () -> {
-            listeners.tell(listener -> listener.nodeLost(node));
+            listeners.notifyEach(listener -> listener.nodeLost(node));
             for (int i = 0; i < waiting.size(); i++) {
                 Binding before = left.get(i);
                 Binding after = waiting.get(i);
-                listeners.tell(listener -> listener.waits(before, after));
+                listeners.notifyEach(listener -> listener.suspended(before, after));
             }
-            bindings.forEach(binding -> listeners.tell(listener -> listener.unbound(binding, Cause.NODE_LOST)));
+            bindings.forEach(binding -> listeners.notifyEach(listener -> listener.unbound(binding, Cause.NODE_LOST)));
             attachments.forEach(
-                    attachment -> listeners.tell(listener -> listener.detached(attachment, Cause.NODE_LOST)));
+                    attachment -> listeners.notifyEach(listener -> listener.detached(attachment, Cause.NODE_LOST)));
         };
     }
 
@@ -252,12 +254,12 @@ final class SessionView {
         size.set(content.bindings().size());
         connections = content.attachments().size();
         SessionDifferences differences = new SessionDifferences(old, content, lost);
-        return () -> differences.tell(listeners);
+        return () -> differences.notifyListeners(listeners);
     }
 
     private static long weight(Content content) {
-        return content.bindings().stream().mapToLong(Memory::of).sum()
-                + content.attachments().stream().mapToLong(Memory::of).sum();
+        return content.bindings().stream().mapToLong(StateMemory::of).sum()
+                + content.attachments().stream().mapToLong(StateMemory::of).sum();
     }
 
     private static <T> Map<String, List<T>> group(List<T> all, Function<T, String> key, Comparator<T> order) {
@@ -292,31 +294,31 @@ final class SessionView {
         return null;
     }
 
-    private void add(Binding made) {
-        List<Binding> all = new ArrayList<>(bindings(made.account()));
-        Binding replaced = binding(made.account(), made.resource());
+    private void add(Binding created) {
+        List<Binding> all = new ArrayList<>(bindings(created.account()));
+        Binding replaced = binding(created.account(), created.resource());
         if (replaced != null) {
             all.remove(replaced);
-            budget.addSessions(-Memory.of(replaced));
+            budget.addSessions(-StateMemory.of(replaced));
         }
-        budget.addSessions(Memory.of(made));
-        size.addAndGet(1 + all.size() - bindings(made.account()).size());
-        all.add(made);
+        budget.addSessions(StateMemory.of(created));
+        size.addAndGet(1 + all.size() - bindings(created.account()).size());
+        all.add(created);
         all.sort(BOUND_FIRST);
-        accounts.put(made.account(), List.copyOf(all));
+        accounts.put(created.account(), List.copyOf(all));
     }
 
-    private void add(Attachment made) {
-        List<Attachment> all = new ArrayList<>(attachments(made.domain()));
-        all.add(made);
+    private void add(Attachment created) {
+        List<Attachment> all = new ArrayList<>(attachments(created.domain()));
+        all.add(created);
         all.sort(ATTACHED_LAST);
-        budget.addSessions(Memory.of(made));
-        components.put(made.domain(), List.copyOf(all));
+        budget.addSessions(StateMemory.of(created));
+        components.put(created.domain(), List.copyOf(all));
         connections++;
     }
 
     private void drop(Binding gone) {
-        budget.addSessions(-Memory.of(gone));
+        budget.addSessions(-StateMemory.of(gone));
         List<Binding> rest = bindings(gone.account()).stream()
                 .filter(binding -> binding.index() != gone.index())
                 .toList();
@@ -329,7 +331,7 @@ final class SessionView {
     }
 
     private void drop(Attachment gone) {
-        budget.addSessions(-Memory.of(gone));
+        budget.addSessions(-StateMemory.of(gone));
         List<Attachment> rest = attachments(gone.domain()).stream()
                 .filter(attachment -> attachment.index() != gone.index())
                 .toList();

@@ -13,8 +13,8 @@ import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUse;
-import org.trestle.cluster.state.Wire.MalformedException;
+import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /** The serialized form of the whole state machine. Equal states produce equal bytes, regardless of their history. */
 record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, List<NodeView.NodeRecord> nodes) {
@@ -30,41 +30,41 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
 
     void write(DataOutput out) throws IOException {
         out.writeByte(VERSION);
-        Wire.number(out, tables.size());
+        StateEncoding.number(out, tables.size());
         for (Map.Entry<String, SortedRows> table : new TreeMap<>(tables).entrySet()) {
-            Wire.text(out, table.getKey());
-            Wire.number(out, table.getValue().size());
+            StateEncoding.text(out, table.getKey());
+            StateEncoding.number(out, table.getValue().size());
             for (Row row : table.getValue()) {
-                Wire.text(out, row.key());
-                Wire.bytes(out, row.value());
-                Wire.number(out, row.version());
+                StateEncoding.text(out, row.key());
+                StateEncoding.bytes(out, row.value());
+                StateEncoding.number(out, row.version());
             }
         }
-        Wire.number(out, sessions.bindings().size());
+        StateEncoding.number(out, sessions.bindings().size());
         for (Binding binding : sessions.bindings()) {
-            Wire.text(out, binding.account());
-            Wire.text(out, binding.resource());
-            Wire.node(out, binding.node());
-            Wire.text(out, binding.waiting() ? WAITING + binding.session() : binding.session());
-            Wire.bytes(out, binding.attributes());
-            Wire.number(out, binding.index());
+            StateEncoding.text(out, binding.account());
+            StateEncoding.text(out, binding.resource());
+            StateEncoding.node(out, binding.node());
+            StateEncoding.text(out, binding.waiting() ? WAITING + binding.session() : binding.session());
+            StateEncoding.bytes(out, binding.attributes());
+            StateEncoding.number(out, binding.index());
         }
-        Wire.number(out, sessions.attachments().size());
+        StateEncoding.number(out, sessions.attachments().size());
         for (Attachment attachment : sessions.attachments()) {
-            Wire.text(out, attachment.domain());
-            Wire.node(out, attachment.node());
-            Wire.text(out, attachment.connection());
-            Wire.number(out, attachment.index());
+            StateEncoding.text(out, attachment.domain());
+            StateEncoding.node(out, attachment.node());
+            StateEncoding.text(out, attachment.connection());
+            StateEncoding.number(out, attachment.index());
         }
-        Wire.number(out, nodes.size());
+        StateEncoding.number(out, nodes.size());
         for (NodeView.NodeRecord record : nodes) {
-            Wire.node(out, record.node());
-            Wire.number(out, record.epoch());
-            Wire.number(out, record.lostAt());
+            StateEncoding.node(out, record.node());
+            StateEncoding.number(out, record.epoch());
+            StateEncoding.number(out, record.lostAt());
             MemberRecord member = record.member();
             out.writeBoolean(member != null);
             if (member != null) {
-                Wire.member(out, member);
+                StateEncoding.member(out, member);
             }
         }
     }
@@ -80,12 +80,13 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
                     + ": run the version of Trestle that wrote it, or a newer one");
         }
         try {
-            Room room = new Room(Memory.loadable(heap));
-            Map<String, SortedRows> tables = tables(in, known, room);
-            if (!room.enough()) {
-                throw new IOException("the replicated state takes " + StateUse.mebibytes(room.taken)
-                        + " of memory, and this node may use " + StateUse.mebibytes(heap)
-                        + " for everything: start it with TRESTLE_JAVA_OPTS=-Xmx" + (Memory.heapFor(room.taken) >> 20)
+            MemoryCounter memory = new MemoryCounter(StateMemory.loadable(heap));
+            Map<String, SortedRows> tables = tables(in, known, memory);
+            if (!memory.withinLimit()) {
+                throw new IOException("the replicated state takes " + StateUsage.mebibytes(memory.used)
+                        + " of memory, and this node may use " + StateUsage.mebibytes(heap)
+                        + " for everything: start it with TRESTLE_JAVA_OPTS=-Xmx"
+                        + (StateMemory.heapFor(memory.used) >> 20)
                         + "m or more");
             }
             return new Snapshot(tables, new SessionView.Content(bindings(in), attachments(in)), nodes(in));
@@ -95,37 +96,42 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
     }
 
     /** Counts the memory of the rows read. Once the limit is exceeded, rows are counted but not kept. */
-    private static final class Room {
+    private static final class MemoryCounter {
         private final long bytes;
-        private long taken;
+        private long used;
 
-        Room(long bytes) {
+        MemoryCounter(long bytes) {
             this.bytes = bytes;
         }
 
-        boolean enough() {
-            return taken <= bytes;
+        boolean withinLimit() {
+            return used <= bytes;
         }
     }
 
-    private static Map<String, SortedRows> tables(DataInput in, Map<String, SortedRows> known, Room room)
+    private static Map<String, SortedRows> tables(DataInput in, Map<String, SortedRows> known, MemoryCounter memory)
             throws IOException {
         Map<String, SortedRows> tables = new HashMap<>();
-        int count = Wire.count(in, Limits.TABLES);
+        int count = StateEncoding.count(in, StateLimits.TABLES);
         for (int i = 0; i < count; i++) {
-            String name = Wire.text(in, Limits.TABLE_BYTES);
-            tables.put(name, rows(in, name, known.getOrDefault(name, SortedRows.EMPTY), room));
+            String name = StateEncoding.text(in, StateLimits.TABLE_BYTES);
+            tables.put(name, rows(in, name, known.getOrDefault(name, SortedRows.EMPTY), memory));
         }
         return tables;
     }
 
-    private static SortedRows rows(DataInput in, String table, SortedRows known, Room room) throws IOException {
-        int size = Wire.count(in, Limits.ROWS);
+    private static SortedRows rows(DataInput in, String table, SortedRows known, MemoryCounter memory)
+            throws IOException {
+        int size = StateEncoding.count(in, StateLimits.ROWS);
         List<Row> rows = new ArrayList<>();
         for (int i = 0; i < size; i++) {
-            Row row = new Row(table, Wire.text(in, Limits.KEY_BYTES), Wire.bytes(in, Limits.VALUE_BYTES), index(in));
-            room.taken += Memory.of(row);
-            if (!room.enough()) {
+            Row row = new Row(
+                    table,
+                    StateEncoding.text(in, StateLimits.KEY_BYTES),
+                    StateEncoding.bytes(in, StateLimits.VALUE_BYTES),
+                    index(in));
+            memory.used += StateMemory.of(row);
+            if (!memory.withinLimit()) {
                 rows.clear();
                 continue;
             }
@@ -143,19 +149,19 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
 
     private static List<Binding> bindings(DataInput in) throws IOException {
         List<Binding> bindings = new ArrayList<>();
-        int count = Wire.count(in, Limits.BINDINGS);
+        int count = StateEncoding.count(in, StateLimits.BINDINGS);
         for (int i = 0; i < count; i++) {
-            String account = Wire.text(in, Limits.NAME_BYTES);
-            String resource = Wire.text(in, Limits.NAME_BYTES);
-            NodeId node = Wire.node(in);
-            String session = Wire.text(in, Limits.SESSION_BYTES + WAITING.length());
+            String account = StateEncoding.text(in, StateLimits.NAME_BYTES);
+            String resource = StateEncoding.text(in, StateLimits.NAME_BYTES);
+            NodeId node = StateEncoding.node(in);
+            String session = StateEncoding.text(in, StateLimits.SESSION_BYTES + WAITING.length());
             boolean waiting = session.startsWith(WAITING);
             bindings.add(new Binding(
                     account,
                     resource,
                     node,
                     waiting ? session.substring(WAITING.length()) : session,
-                    Wire.bytes(in, Limits.ATTRIBUTES_BYTES),
+                    StateEncoding.bytes(in, StateLimits.ATTRIBUTES_BYTES),
                     index(in),
                     waiting));
         }
@@ -164,25 +170,28 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
 
     private static List<Attachment> attachments(DataInput in) throws IOException {
         List<Attachment> attachments = new ArrayList<>();
-        int count = Wire.count(in, Limits.ATTACHMENTS);
+        int count = StateEncoding.count(in, StateLimits.ATTACHMENTS);
         for (int i = 0; i < count; i++) {
             attachments.add(new Attachment(
-                    Wire.text(in, Limits.NAME_BYTES), Wire.node(in), Wire.text(in, Limits.SESSION_BYTES), index(in)));
+                    StateEncoding.text(in, StateLimits.NAME_BYTES),
+                    StateEncoding.node(in),
+                    StateEncoding.text(in, StateLimits.SESSION_BYTES),
+                    index(in)));
         }
         return List.copyOf(attachments);
     }
 
     private static List<NodeView.NodeRecord> nodes(DataInput in) throws IOException {
         List<NodeView.NodeRecord> nodes = new ArrayList<>();
-        int count = Wire.count(in, Limits.MEMBERS + Limits.REMOVED);
+        int count = StateEncoding.count(in, StateLimits.MEMBERS + StateLimits.REMOVED);
         for (int i = 0; i < count; i++) {
             nodes.add(new NodeView.NodeRecord(
-                    Wire.node(in), index(in), index(in), in.readBoolean() ? Wire.member(in) : null));
+                    StateEncoding.node(in), index(in), index(in), in.readBoolean() ? StateEncoding.member(in) : null));
         }
         return List.copyOf(nodes);
     }
 
     private static long index(DataInput in) throws IOException {
-        return Wire.number(in, Long.MAX_VALUE);
+        return StateEncoding.number(in, Long.MAX_VALUE);
     }
 }

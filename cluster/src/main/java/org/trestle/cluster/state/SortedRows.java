@@ -19,7 +19,7 @@ final class SortedRows implements Iterable<Row> {
     private record Branch(
             @Nullable Branch left, Row row, @Nullable Branch right, int height) {
         static Branch of(@Nullable Branch left, Row row, @Nullable Branch right) {
-            return new Branch(left, row, right, Math.max(tall(left), tall(right)) + 1);
+            return new Branch(left, row, right, Math.max(heightOf(left), heightOf(right)) + 1);
         }
     }
 
@@ -33,15 +33,15 @@ final class SortedRows implements Iterable<Row> {
 
     /** Builds a tree from rows that are sorted by key and have distinct keys. */
     static SortedRows of(List<Row> rows) {
-        return new SortedRows(half(rows, 0, rows.size()), rows.size());
+        return new SortedRows(build(rows, 0, rows.size()), rows.size());
     }
 
-    private static @Nullable Branch half(List<Row> rows, int from, int to) {
+    private static @Nullable Branch build(List<Row> rows, int from, int to) {
         if (from == to) {
             return null;
         }
         int middle = (from + to) >>> 1;
-        return Branch.of(half(rows, from, middle), rows.get(middle), half(rows, middle + 1, to));
+        return Branch.of(build(rows, from, middle), rows.get(middle), build(rows, middle + 1, to));
     }
 
     int size() {
@@ -66,7 +66,7 @@ final class SortedRows implements Iterable<Row> {
     }
 
     SortedRows without(String key) {
-        return get(key) == null ? this : new SortedRows(cut(root, key), size - 1);
+        return get(key) == null ? this : new SortedRows(remove(root, key), size - 1);
     }
 
     void each(Consumer<Row> visitor) {
@@ -137,7 +137,7 @@ final class SortedRows implements Iterable<Row> {
         }
     }
 
-    private static int tall(@Nullable Branch branch) {
+    private static int heightOf(@Nullable Branch branch) {
         return branch == null ? 0 : branch.height;
     }
 
@@ -152,16 +152,16 @@ final class SortedRows implements Iterable<Row> {
         return order < 0 ? balance(put(at.left, row), at.row, at.right) : balance(at.left, at.row, put(at.right, row));
     }
 
-    private static @Nullable Branch cut(@Nullable Branch at, String key) {
+    private static @Nullable Branch remove(@Nullable Branch at, String key) {
         if (at == null) {
             return null;
         }
         int order = key.compareTo(at.row.key());
         if (order < 0) {
-            return balance(cut(at.left, key), at.row, at.right);
+            return balance(remove(at.left, key), at.row, at.right);
         }
         if (order > 0) {
-            return balance(at.left, at.row, cut(at.right, key));
+            return balance(at.left, at.row, remove(at.right, key));
         }
         if (at.left == null) {
             return at.right;
@@ -173,22 +173,22 @@ final class SortedRows implements Iterable<Row> {
         while (next.left != null) {
             next = next.left;
         }
-        return balance(at.left, next.row, cut(at.right, next.row.key()));
+        return balance(at.left, next.row, remove(at.right, next.row.key()));
     }
 
     /** Joins two trees whose heights differ by at most two. */
     private static Branch balance(@Nullable Branch left, Row row, @Nullable Branch right) {
-        if (left != null && left.height > tall(right) + 1) {
+        if (left != null && left.height > heightOf(right) + 1) {
             Branch inner = left.right;
-            if (inner != null && inner.height > tall(left.left)) {
+            if (inner != null && inner.height > heightOf(left.left)) {
                 return Branch.of(
                         Branch.of(left.left, left.row, inner.left), inner.row, Branch.of(inner.right, row, right));
             }
             return Branch.of(left.left, left.row, Branch.of(inner, row, right));
         }
-        if (right != null && right.height > tall(left) + 1) {
+        if (right != null && right.height > heightOf(left) + 1) {
             Branch inner = right.left;
-            if (inner != null && inner.height > tall(right.right)) {
+            if (inner != null && inner.height > heightOf(right.right)) {
                 return Branch.of(
                         Branch.of(left, row, inner.left), inner.row, Branch.of(inner.right, right.row, right.right));
             }

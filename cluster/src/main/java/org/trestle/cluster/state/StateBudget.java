@@ -13,7 +13,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
@@ -29,30 +29,30 @@ final class StateBudget {
 
     static final String PREFIX = "memory/";
 
-    /** One account may use the budget divided by this number, but at least {@link #PERSONAL}. */
-    private static final int ACCOUNTS = 16;
+    /** One account may use the budget divided by this number, but at least {@link #MIN_ACCOUNT_BYTES}. */
+    private static final int ACCOUNT_SHARE_DIVISOR = 16;
 
-    private static final long PERSONAL = 2L << 20;
+    private static final long MIN_ACCOUNT_BYTES = 2L << 20;
 
-    private static final Share[] SHARES = Share.values();
+    private static final StateShare[] SHARES = StateShare.values();
 
     // Bytes by share. Both classifications are kept current, because the feature level can change with any entry.
-    private final Map<Share, AtomicLong> heldFromLevel5 = counters();
-    private final Map<Share, AtomicLong> heldBelowLevel5 = counters();
+    private final Map<StateShare, AtomicLong> heldFromLevel5 = counters();
+    private final Map<StateShare, AtomicLong> heldBelowLevel5 = counters();
 
     private volatile long limit;
     private volatile boolean level5;
     private volatile Consumer<Resource> refusals = resource -> {};
 
-    private static Map<Share, AtomicLong> counters() {
-        Map<Share, AtomicLong> counters = new EnumMap<>(Share.class);
-        for (Share share : SHARES) {
+    private static Map<StateShare, AtomicLong> counters() {
+        Map<StateShare, AtomicLong> counters = new EnumMap<>(StateShare.class);
+        for (StateShare share : SHARES) {
             counters.put(share, new AtomicLong());
         }
         return counters;
     }
 
-    private static AtomicLong counter(Map<Share, AtomicLong> counters, Share share) {
+    private static AtomicLong counter(Map<StateShare, AtomicLong> counters, StateShare share) {
         return Objects.requireNonNull(counters.get(share));
     }
 
@@ -65,19 +65,19 @@ final class StateBudget {
         refusals = listener;
     }
 
-    Share shareOf(String table) {
-        return level5 ? Share.of(table) : Share.belowLevel5(table);
+    StateShare shareOf(String table) {
+        return level5 ? StateShare.of(table) : StateShare.belowLevel5(table);
     }
 
     boolean isAlwaysAdmitted(String table) {
-        return level5 && Share.isAlwaysAdmitted(table);
+        return level5 && StateShare.isAlwaysAdmitted(table);
     }
 
     /** Sets the limit to the smallest limit of {@code members}, or to 0 if one of them has not recorded its limit. */
     void limit(List<MemberRecord> members, SortedRows rows) {
         long least = members.isEmpty() ? 0 : Long.MAX_VALUE;
         for (MemberRecord member : members) {
-            least = Math.min(least, bears(rows.get(PREFIX + member.id())));
+            least = Math.min(least, parseLimit(rows.get(PREFIX + member.id())));
         }
         limit = least;
     }
@@ -86,10 +86,10 @@ final class StateBudget {
         return limit > 0;
     }
 
-    private static long bears(@Nullable Row row) {
+    private static long parseLimit(@Nullable Row row) {
         long bytes = 0;
         for (byte digit : row == null ? new byte[0] : row.value()) {
-            if (digit < '0' || digit > '9' || bytes > Limits.ROWS_BYTES) {
+            if (digit < '0' || digit > '9' || bytes > StateLimits.ROWS_BYTES) {
                 return 0; // treat the format of another version as a missing value
             }
             bytes = bytes * 10 + digit - '0';
@@ -103,19 +103,19 @@ final class StateBudget {
 
     /** Returns the reason why a share may not grow by {@code growth} bytes, or null if it may. */
     @Nullable
-    String refusal(Share share, long growth) {
+    String refusal(StateShare share, long growth) {
         if (!limited() || growth <= 0 || held(share) + growth <= limitOf(share)) {
             return null;
         }
         refusals.accept(share.resource);
         long max = percent(share.maxPercent);
         return held(share) + growth > max
-                ? full(share.words + " take ", held(share), max, share)
+                ? full(share.label + " take ", held(share), max, share)
                 : full("the replicated state takes ", totalFor(share), percent(share.totalPercent), share);
     }
 
     /** Returns how many bytes a share may use while the other shares keep their current sizes. */
-    private long limitOf(Share share) {
+    private long limitOf(StateShare share) {
         long left = percent(share.totalPercent) - totalFor(share) + held(share);
         return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), left));
     }
@@ -124,14 +124,14 @@ final class StateBudget {
         return limit / 100 * percent;
     }
 
-    private long totalFor(Share share) {
-        return total() - (share.yieldsToRooms() ? 0 : held(Share.ROOMS));
+    private long totalFor(StateShare share) {
+        return total() - (share.yieldsToRooms() ? 0 : held(StateShare.ROOMS));
     }
 
     /** Implements {@link org.trestle.cluster.api.Tables#admits}. Thread-safe. */
     boolean admits(Resource resource, Priority priority) {
-        Share share = shareOf(resource);
-        StateUse.Part part = part(share);
+        StateShare share = shareOf(resource);
+        StateUsage.Part part = part(share);
         if (part.limit() == 0 || part.bytes() < priority.shareOf(part.limit())) {
             return true;
         }
@@ -142,60 +142,60 @@ final class StateBudget {
     /** Returns the reason why one account's data may not grow to {@code bytes}, or null if it may. */
     @Nullable
     String refusal(String account, long bytes) {
-        long most = Math.max(PERSONAL, limit / ACCOUNTS);
-        return !limited() || bytes <= most
+        long maxBytes = Math.max(MIN_ACCOUNT_BYTES, limit / ACCOUNT_SHARE_DIVISOR);
+        return !limited() || bytes <= maxBytes
                 ? null
-                : "the data stored for " + account + " would take more than " + StateUse.mebibytes(most);
+                : "the data stored for " + account + " would take more than " + StateUsage.mebibytes(maxBytes);
     }
 
-    private String full(String what, long bytes, long most, Share share) {
-        return what + StateUse.mebibytes(bytes) + " of the " + StateUse.mebibytes(most)
-                + " that the node with the least memory has for this; " + share.relief
+    private String full(String what, long bytes, long maxBytes, StateShare share) {
+        return what + StateUsage.mebibytes(bytes) + " of the " + StateUsage.mebibytes(maxBytes)
+                + " that the node with the least memory has for this; " + share.remedy
                 + ", or give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx"
-                + StateUse.mebibytes(Memory.heapFor(limit * 2)).replace(" MiB", "m")
+                + StateUsage.mebibytes(StateMemory.heapFor(limit * 2)).replace(" MiB", "m")
                 + ") and restart them one by one";
     }
 
     void add(String table, long bytes) {
-        counter(heldFromLevel5, Share.of(table)).addAndGet(bytes);
-        counter(heldBelowLevel5, Share.belowLevel5(table)).addAndGet(bytes);
+        counter(heldFromLevel5, StateShare.of(table)).addAndGet(bytes);
+        counter(heldBelowLevel5, StateShare.belowLevel5(table)).addAndGet(bytes);
     }
 
     void addSessions(long bytes) {
-        counter(heldFromLevel5, Share.SESSIONS).addAndGet(bytes);
-        counter(heldBelowLevel5, Share.SESSIONS).addAndGet(bytes);
+        counter(heldFromLevel5, StateShare.SESSIONS).addAndGet(bytes);
+        counter(heldBelowLevel5, StateShare.SESSIONS).addAndGet(bytes);
     }
 
-    private long held(Share share) {
+    private long held(StateShare share) {
         return counter(level5 ? heldFromLevel5 : heldBelowLevel5, share).get();
     }
 
     private long total() {
         long total = 0;
-        for (Share share : SHARES) {
+        for (StateShare share : SHARES) {
             total += held(share);
         }
         return total;
     }
 
     /** Thread-safe. */
-    StateUse use() {
-        List<StateUse.Part> parts = new ArrayList<>();
-        for (Share share : SHARES) {
-            if (level5 || share != Share.ROOMS) {
+    StateUsage use() {
+        List<StateUsage.Part> parts = new ArrayList<>();
+        for (StateShare share : SHARES) {
+            if (level5 || share != StateShare.ROOMS) {
                 parts.add(part(share));
             }
         }
-        return new StateUse(total(), limit, parts);
+        return new StateUsage(total(), limit, parts);
     }
 
     /** Thread-safe. */
-    StateUse.Part use(Resource resource) {
+    StateUsage.Part use(Resource resource) {
         return part(shareOf(resource));
     }
 
-    private static Share shareOf(Resource resource) {
-        for (Share share : SHARES) {
+    private static StateShare shareOf(Resource resource) {
+        for (StateShare share : SHARES) {
             if (share.resource == resource) {
                 return share;
             }
@@ -203,13 +203,13 @@ final class StateBudget {
         throw new IllegalArgumentException(resource.id() + " is not a share of the replicated state");
     }
 
-    private StateUse.Part part(Share share) {
-        if (share == Share.ROOMS && !level5) {
+    private StateUsage.Part part(StateShare share) {
+        if (share == StateShare.ROOMS && !level5) {
             // Rooms are still charged to the settings, and nodes keep them within half of that share.
-            return new StateUse.Part(
-                    share.words, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
+            return new StateUsage.Part(
+                    share.label, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
         }
-        return new StateUse.Part(share.words, held(share), limited() ? Math.max(1, limitOf(share)) : 0);
+        return new StateUsage.Part(share.label, held(share), limited() ? Math.max(1, limitOf(share)) : 0);
     }
 
     /** Returns whether a change writes the table that holds the members' memory limits and feature levels. */

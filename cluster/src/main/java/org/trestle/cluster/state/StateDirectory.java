@@ -18,36 +18,36 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.Reply.Status;
 
 /**
- * Implements the session directory on top of the state machine. Input that exceeds one of the {@link Limits} is
+ * Implements the session directory on top of the state machine. Input that exceeds one of the {@link StateLimits} is
  * rejected with {@link IllegalArgumentException} before it is sent.
  */
 public final class StateDirectory implements Directory {
     private static final Logger log = LoggerFactory.getLogger(StateDirectory.class);
 
     private final ClusterState state;
-    private final Submission submission;
+    private final CommandSubmitter submission;
     private final Supplier<NodeId> self;
-    private final Everywhere others;
-    private final GivenUp givenUp = new GivenUp();
+    private final ApplyBarrier others;
+    private final AbandonedClaims abandoned = new AbandonedClaims();
 
     /** {@code log} and {@code self} are queried for each write, because both change when the node joins or leaves. */
-    public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, Everywhere others) {
+    public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, ApplyBarrier others) {
         this.state = state;
-        this.submission = new Submission(log);
+        this.submission = new CommandSubmitter(log);
         this.self = self;
         this.others = others;
         state.listen(new Listener() {
             @Override
             public void bound(Binding binding) {
-                if (givenUp.take(binding.session())) {
-                    giveBack(binding.account(), binding.resource(), binding.session());
+                if (abandoned.remove(binding.session())) {
+                    release(binding.account(), binding.resource(), binding.session());
                 }
             }
 
             @Override
             public void attached(Attachment attachment) {
-                if (givenUp.take(attachment.connection())) {
-                    giveBack(attachment.domain(), attachment.connection());
+                if (abandoned.remove(attachment.connection())) {
+                    release(attachment.domain(), attachment.connection());
                 }
             }
         });
@@ -60,22 +60,24 @@ public final class StateDirectory implements Directory {
         NodeId owner = owner(account, resource);
         CompletionStage<Reply> answer =
                 submission.submit(new Command.Bind(node, epoch, account, resource, session, attributes));
-        return everywhere(answer, owner, () -> giveUp(account, resource, session))
+        return awaitClaim(answer, owner, () -> abandon(account, resource, session))
                 .thenApply(index -> new Binding(account, resource, node, session, attributes, index));
     }
 
     @Override
     public CompletionStage<Optional<Binding>> bindFree(
-            String account, String resource, String session, byte[] attributes, @Nullable String instead) {
+            String account, String resource, String session, byte[] attributes, @Nullable String replaceable) {
         NodeId node = self.get();
         long epoch = state.epochs().epoch(node);
         Command.Bind bind = new Command.Bind(node, epoch, account, resource, session, attributes);
         NodeId owner = owner(account, resource);
-        Runnable giveUp = () -> giveUp(account, resource, session);
-        return onFailure(submission.submit(new Command.BindFree(bind, instead == null ? session : instead)), giveUp)
+        Runnable abandon = () -> abandon(account, resource, session);
+        return onFailure(
+                        submission.submit(new Command.BindFree(bind, replaceable == null ? session : replaceable)),
+                        abandon)
                 .thenCompose(reply -> reply.status() == Status.CONFLICT
                         ? CompletableFuture.completedFuture(Optional.empty())
-                        : everywhere(CompletableFuture.completedFuture(reply), owner, giveUp)
+                        : awaitClaim(CompletableFuture.completedFuture(reply), owner, abandon)
                                 .thenApply(index ->
                                         Optional.of(new Binding(account, resource, node, session, attributes, index))));
     }
@@ -89,11 +91,11 @@ public final class StateDirectory implements Directory {
     /**
      * Abandons a claim whose caller no longer waits. It is released whether it is already applied or still in flight.
      */
-    private void giveUp(String account, String resource, String session) {
-        givenUp.add(session);
+    private void abandon(String account, String resource, String session) {
+        abandoned.add(session);
         Binding binding = state.sessions().binding(account, resource);
-        if (binding != null && binding.session().equals(session) && givenUp.take(session)) {
-            giveBack(account, resource, session);
+        if (binding != null && binding.session().equals(session) && abandoned.remove(session)) {
+            release(account, resource, session);
         }
     }
 
@@ -102,12 +104,12 @@ public final class StateDirectory implements Directory {
         NodeId node = self.get();
         long epoch = state.epochs().epoch(node);
         CompletionStage<Reply> answer = submission.submit(new Command.Attach(node, epoch, domain, connection));
-        return everywhere(answer, null, () -> {
-                    givenUp.add(connection);
+        return awaitClaim(answer, null, () -> {
+                    abandoned.add(connection);
                     boolean there = state.sessions().attachments(domain).stream()
                             .anyMatch(attachment -> attachment.connection().equals(connection));
-                    if (there && givenUp.take(connection)) {
-                        giveBack(domain, connection);
+                    if (there && abandoned.remove(connection)) {
+                        release(domain, connection);
                     }
                 })
                 .thenApply(index -> new Attachment(domain, node, connection, index));
@@ -115,19 +117,21 @@ public final class StateDirectory implements Directory {
 
     /**
      * Waits until the claim is applied on all nodes and its previous {@code owner} no longer acts on it. If the outcome
-     * is unknown, the caller sees a failure, and {@code giveUp} ensures that a committed or in-flight claim is not left
+     * is unknown, the caller sees a failure, and {@code abandon} ensures that a committed or in-flight claim is not left
      * without an owner.
      */
-    private CompletionStage<Long> everywhere(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable giveUp) {
-        return onFailure(answer, giveUp).thenCompose(reply -> switch (reply.status()) {
+    private CompletionStage<Long> awaitClaim(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable abandon) {
+        return onFailure(answer, abandon).thenCompose(reply -> switch (reply.status()) {
             case APPLIED, NOTHING ->
                 onFailure(
-                        (owner == null ? others.everywhere(reply.index()) : others.everywhere(reply.index(), owner))
+                        (owner == null
+                                        ? others.awaitAppliedEverywhere(reply.index())
+                                        : others.awaitAppliedEverywhere(reply.index(), owner))
                                 .thenApply(done -> reply.index()),
-                        giveUp);
-            case FULL -> Submission.full(reply);
-            case DEPOSED -> Submission.fail("the cluster has declared this node lost: nothing was bound");
-            default -> Submission.fail("the cluster refused, nothing was bound: " + reply.detail());
+                        abandon);
+            case FULL -> CommandSubmitter.full(reply);
+            case DEPOSED -> CommandSubmitter.fail("the cluster has declared this node lost: nothing was bound");
+            default -> CommandSubmitter.fail("the cluster refused, nothing was bound: " + reply.detail());
         });
     }
 
@@ -153,7 +157,7 @@ public final class StateDirectory implements Directory {
                 .thenCompose(reply -> switch (reply.status()) {
                     case APPLIED -> CompletableFuture.completedFuture(Optional.ofNullable(binding(account, resource)));
                     case NOTHING -> CompletableFuture.completedFuture(Optional.<Binding>empty());
-                    default -> Submission.<Optional<Binding>>fail("the cluster has declared this node lost");
+                    default -> CommandSubmitter.<Optional<Binding>>fail("the cluster has declared this node lost");
                 });
     }
 
@@ -176,13 +180,13 @@ public final class StateDirectory implements Directory {
 
     private static CompletionStage<Void> settle(CompletionStage<Reply> answer) {
         return answer.thenCompose(reply -> switch (reply.status()) {
-            case FULL -> Submission.<Void>full(reply);
-            case REJECTED -> Submission.<Void>fail("the cluster refused: " + reply.detail());
+            case FULL -> CommandSubmitter.<Void>full(reply);
+            case REJECTED -> CommandSubmitter.<Void>fail("the cluster refused: " + reply.detail());
             default -> CompletableFuture.<Void>completedFuture(null);
         });
     }
 
-    private void giveBack(String account, String resource, String session) {
+    private void release(String account, String resource, String session) {
         unbind(account, resource, session).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn(
@@ -194,7 +198,7 @@ public final class StateDirectory implements Directory {
         });
     }
 
-    private void giveBack(String domain, String connection) {
+    private void release(String domain, String connection) {
         detach(domain, connection).whenComplete((done, failure) -> {
             if (failure != null) {
                 log.warn(
@@ -235,7 +239,7 @@ public final class StateDirectory implements Directory {
     }
 
     @Override
-    public long position() {
+    public long appliedIndex() {
         return state.appliedIndex();
     }
 

@@ -18,7 +18,7 @@ public final class StateMeters {
         Budget.observe(
                 Resource.STATE, () -> budget.use().bytes(), () -> budget.use().limit(), registry);
         Map<Resource, Counter> refusals = new EnumMap<>(Resource.class);
-        for (Share share : Share.values()) {
+        for (StateShare share : StateShare.values()) {
             Resource resource = share.resource;
             refusals.put(
                     resource,

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
@@ -21,27 +21,27 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.log.ReplicatedLog;
 
 /**
- * Implements the replicated tables on top of the state machine. A change that exceeds one of the {@link Limits} or
+ * Implements the replicated tables on top of the state machine. A change that exceeds one of the {@link StateLimits} or
  * writes a row twice is rejected with {@link IllegalArgumentException} before it is sent.
  */
 public final class StateTables implements Tables {
     private final ClusterState state;
     private final Supplier<ReplicatedLog> log;
-    private final Everywhere others;
-    private final Submission submission;
+    private final ApplyBarrier others;
+    private final CommandSubmitter submission;
     private final boolean declaredOnly;
 
     /** {@code log} is queried for each write, because the log changes when the node joins or leaves. */
-    public StateTables(ClusterState state, Supplier<ReplicatedLog> log, Everywhere others) {
+    public StateTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others) {
         this(state, log, others, false);
     }
 
-    private StateTables(ClusterState state, Supplier<ReplicatedLog> log, Everywhere others, boolean declaredOnly) {
+    private StateTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others, boolean declaredOnly) {
         this.declaredOnly = declaredOnly;
         this.state = state;
         this.log = log;
         this.others = others;
-        this.submission = new Submission(log);
+        this.submission = new CommandSubmitter(log);
     }
 
     /** Returns a view of the same tables that refuses to write a table which is missing from {@link TableCatalog}. */
@@ -76,9 +76,9 @@ public final class StateTables implements Tables {
         return submission.submit(command).thenCompose(reply -> switch (reply.status()) {
             case APPLIED -> done(new Outcome(true, null, reply.index()));
             case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));
-            case DEPOSED -> Submission.fail("the cluster has declared this node lost; nothing was written");
-            case FULL -> Submission.full(reply);
-            default -> Submission.fail("the cluster refused the change, nothing was written: " + reply.detail());
+            case DEPOSED -> CommandSubmitter.fail("the cluster has declared this node lost; nothing was written");
+            case FULL -> CommandSubmitter.full(reply);
+            default -> CommandSubmitter.fail("the cluster refused the change, nothing was written: " + reply.detail());
         });
     }
 
@@ -86,7 +86,7 @@ public final class StateTables implements Tables {
     public CompletionStage<Void> stage(String name, int number, Change piece) {
         checkDeclared(piece);
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
-        for (Change part : Staged.put(name, number, piece)) {
+        for (Change part : StagedChange.put(name, number, piece)) {
             done = done.thenCompose(before -> commit(part)).thenAccept(there -> {});
         }
         return done;
@@ -122,7 +122,7 @@ public final class StateTables implements Tables {
     }
 
     @Override
-    public StateUse.Part use(Resource share) {
+    public StateUsage.Part use(Resource share) {
         return state.budget().use(share);
     }
 
@@ -142,13 +142,13 @@ public final class StateTables implements Tables {
     }
 
     @Override
-    public void together(Runnable committing) {
-        log.get().together(committing);
+    public void batch(Runnable committing) {
+        log.get().batch(committing);
     }
 
     @Override
-    public Subscription onSettled(Runnable task) {
-        return state.onSettled(task);
+    public Subscription onBatchApplied(Runnable task) {
+        return state.onBatchApplied(task);
     }
 
     @Override
@@ -157,7 +157,7 @@ public final class StateTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Void> everywhere() {
-        return others.everywhere(state.appliedIndex());
+    public CompletionStage<Void> awaitAppliedEverywhere() {
+        return others.awaitAppliedEverywhere(state.appliedIndex());
     }
 }

@@ -69,10 +69,10 @@ final class TableView {
             rowsAfter += rows(difference);
             bytesAfter += bytes(difference);
         }
-        if (next.size() > Limits.TABLES) {
-            return new Reply(Reply.Status.REJECTED, index, "there are " + Limits.TABLES + " tables already");
+        if (next.size() > StateLimits.TABLES) {
+            return new Reply(Reply.Status.REJECTED, index, "there are " + StateLimits.TABLES + " tables already");
         }
-        if (rowsAfter > Limits.ROWS || bytesAfter > Limits.ROWS_BYTES) {
+        if (rowsAfter > StateLimits.ROWS || bytesAfter > StateLimits.ROWS_BYTES) {
             return new Reply(Reply.Status.FULL, index, "the tables are full");
         }
         String full = full(differences, next);
@@ -83,7 +83,7 @@ final class TableView {
         rows = rowsAfter;
         bytes = bytesAfter;
         tables = next;
-        differences.forEach(this::tell);
+        differences.forEach(this::notifyWatchers);
         return Reply.of(Reply.Status.APPLIED, index);
     }
 
@@ -109,26 +109,26 @@ final class TableView {
         if (!budget.limited()) {
             return null;
         }
-        EnumMap<Share, Long> growth = new EnumMap<>(Share.class);
+        EnumMap<StateShare, Long> growth = new EnumMap<>(StateShare.class);
         for (Difference difference : differences) {
             if (budget.isAlwaysAdmitted(difference.table)) {
                 continue;
             }
-            Share share = budget.shareOf(difference.table);
+            StateShare share = budget.shareOf(difference.table);
             long weight = weight(difference);
             // The password of an account that exists can always be changed.
-            if (share != Share.ACCOUNTS || difference.before == null || weight < 0) {
+            if (share != StateShare.ACCOUNTS || difference.before == null || weight < 0) {
                 growth.merge(share, weight, Long::sum);
             }
-            if (weight > 0 && share.personal()) {
+            if (weight > 0 && share.isPerAccount()) {
                 String account = account(difference);
-                String full = budget.refusal(account, personal(account, next));
+                String full = budget.refusal(account, accountBytes(account, next));
                 if (full != null) {
                     return full;
                 }
             }
         }
-        for (Map.Entry<Share, Long> share : growth.entrySet()) {
+        for (Map.Entry<StateShare, Long> share : growth.entrySet()) {
             String full = budget.refusal(share.getKey(), share.getValue());
             if (full != null) {
                 return full;
@@ -145,14 +145,14 @@ final class TableView {
         return slash < 0 ? key : key.substring(0, slash);
     }
 
-    private long personal(String account, Map<String, SortedRows> tables) {
+    private long accountBytes(String account, Map<String, SortedRows> tables) {
         long bytes = 0;
         for (Map.Entry<String, SortedRows> table : tables.entrySet()) {
-            if (budget.shareOf(table.getKey()).personal()) {
+            if (budget.shareOf(table.getKey()).isPerAccount()) {
                 Row own = table.getValue().get(account);
-                bytes += own == null ? 0 : Memory.of(own);
+                bytes += own == null ? 0 : StateMemory.of(own);
                 for (Row row : table.getValue().list(account + '/')) {
-                    bytes += Memory.of(row);
+                    bytes += StateMemory.of(row);
                 }
             }
         }
@@ -211,17 +211,17 @@ final class TableView {
         bytes += differences.stream().mapToLong(TableView::bytes).sum();
         differences.forEach(difference -> budget.add(difference.table, weight(difference)));
         tables = content;
-        return () -> differences.forEach(this::tell);
+        return () -> differences.forEach(this::notifyWatchers);
     }
 
     private static boolean same(Row before, Row after) {
         return before.version() == after.version() && Arrays.equals(before.value(), after.value());
     }
 
-    private void tell(Difference difference) {
+    private void notifyWatchers(Difference difference) {
         Listeners<BiConsumer<@Nullable Row, @Nullable Row>> listeners = watchers.get(difference.table);
         if (listeners != null) {
-            listeners.tell(watcher -> watcher.accept(difference.before, difference.after));
+            listeners.notifyEach(watcher -> watcher.accept(difference.before, difference.after));
         }
     }
 
@@ -234,8 +234,8 @@ final class TableView {
     }
 
     private static long weight(Difference difference) {
-        return (difference.after == null ? 0L : Memory.of(difference.after))
-                - (difference.before == null ? 0L : Memory.of(difference.before));
+        return (difference.after == null ? 0L : StateMemory.of(difference.after))
+                - (difference.before == null ? 0L : StateMemory.of(difference.before));
     }
 
     private static long bytes(@Nullable Row row) {

@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Resolves hosts to addresses: IP literals immediately, and names on a separate thread because DNS lookups block. */
 final class AddressLookup implements AutoCloseable {
-    private static final int WAITING = 256;
+    private static final int MAX_QUEUED_LOOKUPS = 256;
 
     private final ThreadPoolExecutor resolver =
-            new ThreadPoolExecutor(1, 1, 5, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING), task -> {
+            new ThreadPoolExecutor(1, 1, 5, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_LOOKUPS), task -> {
                 Thread thread = new Thread(task, "cluster-resolver");
                 thread.setDaemon(true);
                 return thread;

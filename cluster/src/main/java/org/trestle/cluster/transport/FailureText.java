@@ -21,7 +21,7 @@ final class FailureText {
     }
 
     private static String message(Throwable failure) {
-        String message = Failures.words(failure);
+        String message = Failures.describe(failure);
         return message.length() > LONGEST ? message.substring(0, LONGEST) : message;
     }
 }

@@ -31,7 +31,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) throws Exception {
-        sink.heard();
+        sink.bytesReceived();
         super.channelRead(ctx, message);
     }
 
@@ -64,7 +64,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             broken(in, "a frame of unknown kind " + code);
             return;
         }
-        if (subjectLength > Frames.LONGEST_SUBJECT || subjectLength + Frames.FIXED > length) {
+        if (subjectLength > Frames.MAX_SUBJECT_LENGTH || subjectLength + Frames.FIXED > length) {
             broken(in, "a frame whose subject has " + subjectLength + " bytes");
             return;
         }

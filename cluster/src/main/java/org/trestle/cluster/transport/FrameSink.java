@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBuf;
 interface FrameSink {
 
     /** Called whenever bytes arrive, even if they do not complete a frame. */
-    void heard();
+    void bytesReceived();
 
     /** One frame; {@code body} is valid during the call only. */
     void frame(FrameKind kind, String subject, long id, ByteBuf body);

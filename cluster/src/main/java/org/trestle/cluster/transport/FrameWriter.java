@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameWriter {
     /** Bodies up to this size are copied; larger ones are written as separate buffers. */
-    private static final int COPIED = 8 << 10;
+    private static final int MAX_COPIED_BYTES = 8 << 10;
 
-    private static final int BATCH = 32 << 10;
-    private static final int LEAST = 1 << 10;
+    private static final int MAX_BATCH_BYTES = 32 << 10;
+    private static final int MIN_BATCH_BYTES = 1 << 10;
 
     private final Channel channel;
     private final int limit;
@@ -24,7 +24,7 @@ final class FrameWriter {
     private boolean scheduled;
 
     /** Initial size of the next buffer, estimated from the last one, because growing a buffer copies it. */
-    private int expected = LEAST;
+    private int expected = MIN_BATCH_BYTES;
 
     FrameWriter(Channel channel, int limit, TransportMeters meters) {
         this.channel = channel;
@@ -43,7 +43,7 @@ final class FrameWriter {
         }
         ByteBuf into = room(whole);
         Frames.head(into, kind, subject, id, length);
-        if (length <= COPIED) {
+        if (length <= MAX_COPIED_BYTES) {
             into.writeBytes(body);
             body.release();
         } else {
@@ -60,7 +60,7 @@ final class FrameWriter {
     }
 
     private ByteBuf room(int bytes) {
-        if (batch != null && batch.readableBytes() + bytes > BATCH) {
+        if (batch != null && batch.readableBytes() + bytes > MAX_BATCH_BYTES) {
             writeBatch();
         }
         ByteBuf current = batch;
@@ -75,7 +75,7 @@ final class FrameWriter {
         ByteBuf full = batch;
         if (full != null) {
             batch = null;
-            expected = Math.min(BATCH, full.readableBytes() + LEAST);
+            expected = Math.min(MAX_BATCH_BYTES, full.readableBytes() + MIN_BATCH_BYTES);
             channel.write(full);
         }
     }

@@ -9,11 +9,11 @@ import java.nio.charset.StandardCharsets;
  */
 final class Frames {
     static final int LENGTH = 4;
-    static final int LONGEST_SUBJECT = 64;
+    static final int MAX_SUBJECT_LENGTH = 64;
     /** Size of the fields that every frame has after its length: kind, subject length and request ID. */
     static final int FIXED = 1 + 1 + 8;
     /** Maximum frame size until the peer's greeting has arrived. */
-    static final int LONGEST_HELLO = 256;
+    static final int MAX_HELLO_BYTES = 256;
 
     /**
      * The newest and the oldest version of the inter-node protocol that this node supports. The connecting node sends
@@ -35,7 +35,7 @@ final class Frames {
     }
 
     /** Returns the operator message for a node that has no protocol version in common with this one. */
-    static String foreign(int version) {
+    static String incompatibleMessage(int version) {
         return "it speaks version " + version + " of the protocol between nodes, and this node version " + VERSION
                 + ": these two releases form no cluster; stop all nodes, then start them all with one release";
     }
@@ -54,8 +54,8 @@ final class Frames {
     }
 
     static String subject(String subject) {
-        if (subject.isEmpty() || subject.length() > LONGEST_SUBJECT) {
-            throw new IllegalArgumentException("a subject is 1 to " + LONGEST_SUBJECT + " characters: " + subject);
+        if (subject.isEmpty() || subject.length() > MAX_SUBJECT_LENGTH) {
+            throw new IllegalArgumentException("a subject is 1 to " + MAX_SUBJECT_LENGTH + " characters: " + subject);
         }
         for (int i = 0; i < subject.length(); i++) {
             if (subject.charAt(i) <= ' ' || subject.charAt(i) > '~') {

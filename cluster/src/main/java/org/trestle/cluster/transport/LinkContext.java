@@ -44,18 +44,18 @@ final class LinkContext {
     final TransportMeters meters;
     final AddressLookup lookup = new AddressLookup();
     final Map<String, BiFunction<NodeId, byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
-    final Map<String, BiConsumer<NodeId, ByteBuf>> tellHandlers = new ConcurrentHashMap<>();
+    final Map<String, BiConsumer<NodeId, ByteBuf>> messageHandlers = new ConcurrentHashMap<>();
     final List<Consumer<NodeId>> refusedListeners = new CopyOnWriteArrayList<>();
 
     /** Notified when a peer has connected to this node. */
-    volatile Consumer<NodeId> called = node -> {};
+    volatile Consumer<NodeId> onInboundLink = node -> {};
 
     /** Peers with an incompatible protocol version, each of which is logged once. */
-    private final Set<NodeId> foreign = ConcurrentHashMap.newKeySet();
+    private final Set<NodeId> incompatible = ConcurrentHashMap.newKeySet();
 
     private final boolean epoll;
     private volatile PeerTls tls;
-    private volatile Map<NodeId, Peer> book = Map.of();
+    private volatile Map<NodeId, Peer> addressBook = Map.of();
 
     LinkContext(
             EventLoopGroup group,
@@ -88,30 +88,30 @@ final class LinkContext {
         tls = new PeerTls(identity, timers::now);
     }
 
-    Map<NodeId, Peer> book() {
-        return book;
+    Map<NodeId, Peer> addressBook() {
+        return addressBook;
     }
 
-    void book(Map<NodeId, Peer> next) {
-        book = Map.copyOf(next);
+    void addressBook(Map<NodeId, Peer> next) {
+        addressBook = Map.copyOf(next);
     }
 
     @Nullable
     Peer peer(NodeId node) {
-        return book.get(node);
+        return addressBook.get(node);
     }
 
     /** Logs once that a member has an incompatible protocol version. */
-    void foreign(Peer peer, int version) {
-        if (foreign.add(peer.node())) {
-            LOG.warn("{}: {}", peer, Frames.foreign(version));
+    void incompatible(Peer peer, int version) {
+        if (incompatible.add(peer.node())) {
+            LOG.warn("{}: {}", peer, Frames.incompatibleMessage(version));
         }
     }
 
     /** Notes that a member has a compatible protocol version. */
     void greeted(Peer peer) {
-        if (!foreign.isEmpty()) {
-            foreign.remove(peer.node());
+        if (!incompatible.isEmpty()) {
+            incompatible.remove(peer.node());
         }
     }
 
@@ -134,9 +134,9 @@ final class LinkContext {
     /**
      * Enables TCP keep-alive, so that the kernel closes a connection whose path is dead or that the peer dropped during
      * a partition. It would otherwise stay open for minutes or hours, and a later crash of that node would not be
-     * {@linkplain Ties#areAbandoned detected}.
+     * {@linkplain PeerConnections#indicateProcessExit detected}.
      */
-    void watchPath(ChannelConfig config) {
+    void enableKeepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);
         if (epoll) {
             config.setOption(EpollChannelOption.TCP_KEEPIDLE, 1);

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 final class LoopLinks {
     private final LinkContext context;
     private final EventLoop loop;
-    private final Map<NodeId, TellLink> links = new ConcurrentHashMap<>();
+    private final Map<NodeId, OneWayLink> links = new ConcurrentHashMap<>();
 
     LoopLinks(LinkContext context, EventLoop loop) {
         this.context = context;
@@ -24,7 +24,7 @@ final class LoopLinks {
     }
 
     @Nullable
-    TellLink to(NodeId node) {
+    OneWayLink to(NodeId node) {
         return links.get(node);
     }
 
@@ -41,9 +41,9 @@ final class LoopLinks {
             return gone;
         });
         for (Peer peer : wanted.values()) {
-            TellLink link = links.get(peer.node());
+            OneWayLink link = links.get(peer.node());
             if (link == null) {
-                link = new TellLink(context, loop, peer);
+                link = new OneWayLink(context, loop, peer);
                 links.put(peer.node(), link);
                 link.connect();
             }
@@ -51,7 +51,7 @@ final class LoopLinks {
     }
 
     void drop(NodeId node, String reason) {
-        TellLink link = links.get(node);
+        OneWayLink link = links.get(node);
         if (link != null) {
             link.drop(reason);
         }

@@ -26,14 +26,14 @@ import org.trestle.cluster.time.Timers;
  */
 public final class NettyTransport implements PeerTransport {
     private final LinkContext context;
-    private final Accepted accepted;
-    private final GuestDesk guests;
+    private final InboundConnections accepted;
+    private final JoiningNodeAdmission guests;
     private final PortListener listener;
     private final Object bookLock = new Object();
-    private final Plane data;
+    private final LinkPlane data;
 
     /** The data plane, followed by the control plane if there is one. */
-    private final List<Plane> planes;
+    private final List<LinkPlane> planes;
 
     private boolean closed;
 
@@ -56,12 +56,14 @@ public final class NettyTransport implements PeerTransport {
             TransportLimits limits,
             MeterRegistry meters) {
         context = new LinkContext(group, threads, timers, limits, new TransportMeters(meters), identity);
-        accepted = new Accepted(limits.connectionsPerPeer(), limits.handshakes());
-        guests = new GuestDesk(timers, limits);
+        accepted = new InboundConnections(limits.connectionsPerPeer(), limits.handshakes());
+        guests = new JoiningNodeAdmission(timers, limits);
         listener = new PortListener(context, accepted, guests);
-        data = new Plane(this, context, context.dataLoops);
-        planes = threads == null ? List.of(data) : List.of(data, new Plane(this, context, List.of(threads.control())));
-        context.called = node -> planes.forEach(plane -> plane.redial(node));
+        data = new LinkPlane(this, context, context.dataLoops);
+        planes = threads == null
+                ? List.of(data)
+                : List.of(data, new LinkPlane(this, context, List.of(threads.control())));
+        context.onInboundLink = node -> planes.forEach(plane -> plane.redial(node));
     }
 
     /** Opens the cluster port. Fails with an {@link java.io.IOException} that names the port and says what to do. */
@@ -83,7 +85,7 @@ public final class NettyTransport implements PeerTransport {
     public void identity(TransportIdentity identity) {
         synchronized (bookLock) {
             Map<NodeId, NodeAddress> book = new HashMap<>();
-            context.book().forEach((node, peer) -> book.put(node, peer.address()));
+            context.addressBook().forEach((node, peer) -> book.put(node, peer.address()));
             addresses(Map.of());
             context.identity(identity);
             accepted.closeAll();
@@ -92,7 +94,7 @@ public final class NettyTransport implements PeerTransport {
     }
 
     /** Sets the policy for joining nodes. None is admitted until this is called. */
-    public void guests(GuestPolicy policy) {
+    public void guests(JoinPolicy policy) {
         guests.policy(policy);
     }
 
@@ -100,7 +102,7 @@ public final class NettyTransport implements PeerTransport {
      * Registers the handler for a joining node's request. A failure's message is sent to that node, so it must not
      * contain secrets.
      */
-    public void handleGuest(String subject, BiFunction<Guest, byte[], CompletionStage<byte[]>> handler) {
+    public void handleJoinRequest(String subject, BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler) {
         guests.handle(Frames.subject(subject), handler);
     }
 
@@ -114,13 +116,13 @@ public final class NettyTransport implements PeerTransport {
         accepted.closeAll();
         context.lookup.close();
         context.meters.close();
-        CompletableFuture<?>[] done = planes.stream().map(Plane::settled).toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?>[] done = planes.stream().map(LinkPlane::settled).toArray(CompletableFuture<?>[]::new);
         return port.thenCompose(released -> CompletableFuture.allOf(done));
     }
 
     @Override
-    public @Nullable String complaint() {
-        return context.tls().clockDoubt();
+    public @Nullable String trustProblem() {
+        return context.tls().clockProblem();
     }
 
     @Override
@@ -149,12 +151,12 @@ public final class NettyTransport implements PeerTransport {
     }
 
     @Override
-    public boolean tell(NodeId to, String subject, ByteBuf body) {
-        return data.tell(to, subject, body);
+    public boolean send(NodeId to, String subject, ByteBuf body) {
+        return data.send(to, subject, body);
     }
 
     @Override
-    public boolean hears(NodeId from) {
+    public boolean hasInboundLink(NodeId from) {
         return accepted.count(from) > 0;
     }
 
@@ -174,8 +176,8 @@ public final class NettyTransport implements PeerTransport {
     }
 
     @Override
-    public void onTold(String subject, BiConsumer<NodeId, ByteBuf> handler) {
-        context.tellHandlers.put(Frames.subject(subject), handler);
+    public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
+        context.messageHandlers.put(Frames.subject(subject), handler);
     }
 
     @Override
@@ -184,7 +186,7 @@ public final class NettyTransport implements PeerTransport {
             if (closed) {
                 return;
             }
-            Map<NodeId, Peer> before = context.book();
+            Map<NodeId, Peer> before = context.addressBook();
             Map<NodeId, Peer> book = new HashMap<>();
             next.forEach((node, address) -> {
                 if (!node.equals(self())) {
@@ -192,14 +194,14 @@ public final class NettyTransport implements PeerTransport {
                     book.put(node, known == null ? new Peer(node, address) : known.at(address));
                 }
             });
-            context.book(book);
+            context.addressBook(book);
             before.forEach((node, peer) -> {
                 Peer now = book.get(node);
                 if (now == null) {
                     accepted.close(node);
                 }
                 if (now == null || !now.address().equals(peer.address())) {
-                    planes.forEach(plane -> plane.hangUp(node));
+                    planes.forEach(plane -> plane.disconnect(node));
                 }
             });
             List<Peer> peers = List.copyOf(book.values());
@@ -208,7 +210,7 @@ public final class NettyTransport implements PeerTransport {
     }
 
     /** A request link of {@code plane} has timed out. A silent control link means that the whole path is probably dead. */
-    void silent(Plane plane, NodeId node) {
+    void silent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);
         if (plane != data) {
             data.dropOneWayLinks(node);
@@ -218,7 +220,7 @@ public final class NettyTransport implements PeerTransport {
     @Override
     public long lastHeard(NodeId node) {
         Peer peer = context.peer(node);
-        return peer == null ? 0 : peer.heard().get();
+        return peer == null ? 0 : peer.lastHeard().get();
     }
 
     @Override
@@ -228,8 +230,8 @@ public final class NettyTransport implements PeerTransport {
     }
 
     @Override
-    public boolean abandoned(NodeId node) {
+    public boolean hasExited(NodeId node) {
         Peer peer = context.peer(node);
-        return peer != null && peer.ties().areAbandoned();
+        return peer != null && peer.connections().indicateProcessExit();
     }
 }

@@ -7,17 +7,17 @@ import org.trestle.cluster.api.NodeId;
 /**
  * An entry of the address book.
  *
- * @param heard when the last byte from this peer arrived, in the timers' nanoseconds; 0 if never
+ * @param lastHeard when the last byte from this peer arrived, in the timers' nanoseconds; 0 if never
  */
-record Peer(NodeId node, NodeAddress address, AtomicLong heard, Ties ties) {
+record Peer(NodeId node, NodeAddress address, AtomicLong lastHeard, PeerConnections connections) {
 
     Peer(NodeId node, NodeAddress address) {
-        this(node, address, new AtomicLong(), new Ties());
+        this(node, address, new AtomicLong(), new PeerConnections());
     }
 
     /** The same node at another address. */
     Peer at(NodeAddress other) {
-        return new Peer(node, other, heard, ties);
+        return new Peer(node, other, lastHeard, connections);
     }
 
     @Override

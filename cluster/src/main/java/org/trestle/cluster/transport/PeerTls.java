@@ -43,8 +43,8 @@ final class PeerTls {
         this.trust = new PeerTrust(
                 identity.authorities(),
                 now,
-                new ClockWatch(
-                        words -> LOG.warn("this node and its peers reject each other's certificates: {}", words)));
+                new ClockSkewDetector(
+                        message -> LOG.warn("this node and its peers reject each other's certificates: {}", message)));
         // Include the CA certificate, so that a joining node that knows only its fingerprint can verify the chain.
         List<X509Certificate> chain = new ArrayList<>();
         chain.add(identity.certificate());
@@ -98,8 +98,8 @@ final class PeerTls {
 
     /** Returns a description of a known problem with the local clock, or null. */
     @Nullable
-    String clockDoubt() {
-        return trust.clockDoubt();
+    String clockProblem() {
+        return trust.clockProblem();
     }
 
     TlsCredential credential() {

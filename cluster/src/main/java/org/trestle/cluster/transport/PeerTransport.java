@@ -47,10 +47,10 @@ public interface PeerTransport {
      * link is flushed once per loop iteration. Returns false and drops the message if the link is down or its queue is
      * full.
      */
-    boolean tell(NodeId to, String subject, ByteBuf body);
+    boolean send(NodeId to, String subject, ByteBuf body);
 
     /** Returns whether that node has an inbound connection to this one, on which more messages may arrive. */
-    default boolean hears(NodeId from) {
+    default boolean hasInboundLink(NodeId from) {
         return false;
     }
 
@@ -64,7 +64,7 @@ public interface PeerTransport {
     void onWritable(NodeId to, Runnable task);
 
     /** Registers the handler for one-way messages. It must not retain the buffer. */
-    void onTold(String subject, BiConsumer<NodeId, ByteBuf> handler);
+    void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler);
 
     /** Sets the address book. This node neither connects to nor accepts peers that are not in it. */
     void addresses(Map<NodeId, NodeAddress> book);
@@ -76,7 +76,7 @@ public interface PeerTransport {
     long lastHeard(NodeId node);
 
     /** Returns an operator message that explains why this node rejects its peers, or null if it does not. */
-    default @Nullable String complaint() {
+    default @Nullable String trustProblem() {
         return null;
     }
 
@@ -84,7 +84,7 @@ public interface PeerTransport {
      * Returns whether all connections to that node are closed in a way that indicates that its process exited. A
      * rejecting firewall looks different, but the exit of a TCP proxy between the nodes looks the same.
      */
-    boolean abandoned(NodeId node);
+    boolean hasExited(NodeId node);
 
     /**
      * Registers a listener for refused connections, which mean that the peer is not listening or that a firewall

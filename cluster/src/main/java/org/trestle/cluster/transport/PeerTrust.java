@@ -22,9 +22,9 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     private final List<X509Certificate> authorities;
     private final Supplier<Instant> now;
-    private final ClockWatch clock;
+    private final ClockSkewDetector clock;
 
-    PeerTrust(List<X509Certificate> authorities, Supplier<Instant> now, ClockWatch clock) {
+    PeerTrust(List<X509Certificate> authorities, Supplier<Instant> now, ClockSkewDetector clock) {
         this.authorities = List.copyOf(authorities);
         this.now = now;
         this.clock = clock;
@@ -32,8 +32,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
     /** Returns a description of a known problem with the local clock, or null. */
     @Nullable
-    String clockDoubt() {
-        return clock.doubt(now.get());
+    String clockProblem() {
+        return clock.problem(now.get());
     }
 
     /** Verifies {@code certificate} for server or client use, and returns the node that it identifies. */

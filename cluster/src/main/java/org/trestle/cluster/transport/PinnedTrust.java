@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 final class PinnedTrust extends X509ExtendedTrustManager {
 
     /** Verifies the peer's certificate chain. */
-    interface Look {
-        void at(List<X509Certificate> chain) throws CertificateException;
+    interface ChainVerifier {
+        void verify(List<X509Certificate> chain) throws CertificateException;
     }
 
-    private final Look look;
+    private final ChainVerifier verifier;
 
-    PinnedTrust(Look look) {
-        this.look = look;
+    PinnedTrust(ChainVerifier verifier) {
+        this.verifier = verifier;
     }
 
     /** Trusts exactly the certificates that {@code trusted} accepts. */
@@ -39,7 +39,7 @@ final class PinnedTrust extends X509ExtendedTrustManager {
         if (chain == null || chain.length == 0) {
             throw new CertificateException("no certificate");
         }
-        look.at(List.of(chain));
+        verifier.verify(List.of(chain));
     }
 
     @Override

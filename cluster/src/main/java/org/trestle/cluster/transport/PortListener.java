@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 /** Binds the cluster port and passes every connection to a {@link SniSelector}. */
 final class PortListener {
     private final LinkContext context;
-    private final Accepted accepted;
-    private final GuestDesk guests;
+    private final InboundConnections accepted;
+    private final JoiningNodeAdmission guests;
     private volatile @Nullable Channel server;
 
-    PortListener(LinkContext context, Accepted accepted, GuestDesk guests) {
+    PortListener(LinkContext context, InboundConnections accepted, JoiningNodeAdmission guests) {
         this.context = context;
         this.accepted = accepted;
         this.guests = guests;
@@ -53,12 +53,12 @@ final class PortListener {
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(
                         ChannelOption.WRITE_BUFFER_WATER_MARK,
-                        new WriteBufferWaterMark(Dial.HIGH_WATER / 4, Dial.HIGH_WATER))
+                        new WriteBufferWaterMark(OutboundConnection.HIGH_WATER / 4, OutboundConnection.HIGH_WATER))
                 .handler(new AcceptBackoff())
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        context.watchPath(channel.config());
+                        context.enableKeepAlive(channel.config());
                         accept(channel);
                     }
                 })
@@ -84,7 +84,7 @@ final class PortListener {
             channel.close();
             return;
         }
-        AcceptedLink link = new AcceptedLink(context, accepted);
+        InboundLink link = new InboundLink(context, accepted);
         channel.pipeline().addLast(new SniSelector(context, accepted, link, guests), link);
     }
 

@@ -23,18 +23,18 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException.Kind;
 
 /** Sends this node's requests to one peer, in order, over one link. */
-final class RequestLink extends DialledLink {
+final class RequestLink extends OutboundLink {
 
-    private record Question(String subject, byte[] body, long deadline, CompletableFuture<byte[]> answer) {}
+    private record PendingRequest(String subject, byte[] body, long deadline, CompletableFuture<byte[]> answer) {}
 
     private final Consumer<NodeId> whenSilent;
     private final Timers timers;
     private final AtomicInteger open = new AtomicInteger();
-    private final Deque<Question> unsent = new ArrayDeque<>();
-    private final Map<Long, Question> sent = new HashMap<>();
+    private final Deque<PendingRequest> unsent = new ArrayDeque<>();
+    private final Map<Long, PendingRequest> sent = new HashMap<>();
     private @Nullable FrameWriter outbox;
-    private Timers.@Nullable Timer alarm;
-    private long alarmAt;
+    private Timers.@Nullable Timer timer;
+    private long timerDeadline;
     private long lastId;
 
     /**
@@ -48,7 +48,7 @@ final class RequestLink extends DialledLink {
     }
 
     /** Thread-safe. */
-    CompletionStage<byte[]> ask(String subject, byte[] body, Duration timeout) {
+    CompletionStage<byte[]> submit(String subject, byte[] body, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         context().meters.request();
         if (open.incrementAndGet() > context().limits.pendingRequests()) {
@@ -56,47 +56,47 @@ final class RequestLink extends DialledLink {
             return fail(answer, Kind.UNREACHABLE, "too many requests are pending");
         }
         long deadline = context().timers.nanos() + timeout.toNanos();
-        Question question = new Question(subject, body, deadline, answer);
+        PendingRequest request = new PendingRequest(subject, body, deadline, answer);
         if (loop().inEventLoop()) {
-            ask(question);
+            submit(request);
             return answer;
         }
         try {
-            loop().execute(() -> ask(question));
+            loop().execute(() -> submit(request));
         } catch (RejectedExecutionException stopped) {
-            finish(question, Kind.UNREACHABLE, "this node is stopping");
+            finish(request, Kind.UNREACHABLE, "this node is stopping");
         }
         return answer;
     }
 
-    private void ask(Question question) {
+    private void submit(PendingRequest request) {
         if (closed()) {
-            finish(question, Kind.UNREACHABLE, "it is no longer a member");
+            finish(request, Kind.UNREACHABLE, "it is no longer a member");
             return;
         }
         FrameWriter out = outbox;
         if (out == null) {
-            unsent.add(question);
+            unsent.add(request);
             connect();
         } else {
-            send(question, out);
+            send(request, out);
         }
-        wakeAt(question.deadline);
+        wakeAt(request.deadline);
     }
 
-    private void send(Question question, FrameWriter out) {
+    private void send(PendingRequest request, FrameWriter out) {
         long id = ++lastId;
-        if (out.add(FrameKind.REQUEST, question.subject, id, question.body)) {
-            sent.put(id, question);
+        if (out.add(FrameKind.REQUEST, request.subject, id, request.body)) {
+            sent.put(id, request);
         } else {
-            finish(question, Kind.UNREACHABLE, "the send queue is full");
+            finish(request, Kind.UNREACHABLE, "the send queue is full");
         }
     }
 
     @Override
     void whenUp(FrameWriter out) {
         outbox = out;
-        for (Question next = unsent.poll(); next != null; next = unsent.poll()) {
+        for (PendingRequest next = unsent.poll(); next != null; next = unsent.poll()) {
             send(next, out);
         }
     }
@@ -104,12 +104,12 @@ final class RequestLink extends DialledLink {
     @Override
     void whenDown(PeerException why) {
         outbox = null;
-        List<Question> lost = new ArrayList<>(sent.values());
+        List<PendingRequest> lost = new ArrayList<>(sent.values());
         sent.clear();
-        List<Question> never = new ArrayList<>(unsent);
+        List<PendingRequest> never = new ArrayList<>(unsent);
         unsent.clear();
-        lost.forEach(question -> finish(question, Kind.TIMEOUT, "the connection was lost before the answer came"));
-        never.forEach(question -> finish(question, why));
+        lost.forEach(request -> finish(request, Kind.TIMEOUT, "the connection was lost before the answer came"));
+        never.forEach(request -> finish(request, why));
         if (why.kind() == Kind.REFUSED) {
             context().refusedListeners.forEach(listener -> listener.accept(peer().node()));
         }
@@ -118,16 +118,16 @@ final class RequestLink extends DialledLink {
     @Override
     void received(FrameKind kind, long id, ByteBuf body) {
         if (kind == FrameKind.RESPONSE) {
-            Question question = sent.remove(id);
-            if (question != null) {
+            PendingRequest request = sent.remove(id);
+            if (request != null) {
                 open.decrementAndGet();
-                question.answer.complete(ByteBufUtil.getBytes(body));
-                rest();
+                request.answer.complete(ByteBufUtil.getBytes(body));
+                cancelTimerIfIdle();
             } // otherwise the request has already timed out
         } else if (kind == FrameKind.FAILURE) {
-            Question question = sent.remove(id);
-            if (question != null) {
-                finish(question, Kind.FAILED, body.toString(StandardCharsets.UTF_8));
+            PendingRequest request = sent.remove(id);
+            if (request != null) {
+                finish(request, Kind.FAILED, body.toString(StandardCharsets.UTF_8));
             }
         } else {
             drop("it sent a " + kind + " instead of a response");
@@ -140,34 +140,34 @@ final class RequestLink extends DialledLink {
     }
 
     /** Cancels the timer while no request is pending, so that an idle node is not woken. */
-    private void rest() {
-        Timers.Timer set = alarm;
+    private void cancelTimerIfIdle() {
+        Timers.Timer set = timer;
         if (set != null && sent.isEmpty() && unsent.isEmpty()) {
             set.cancel();
-            alarm = null;
+            timer = null;
         }
     }
 
     private void wakeAt(long deadline) {
-        Timers.Timer set = alarm;
+        Timers.Timer set = timer;
         if (set != null) {
-            if (alarmAt - deadline <= 0) {
+            if (timerDeadline - deadline <= 0) {
                 return;
             }
             set.cancel();
         }
-        alarmAt = deadline;
+        timerDeadline = deadline;
         long wait = Math.max(0, deadline - timers.nanos());
-        alarm = timers.after(Duration.ofNanos(wait), () -> loop().execute(this::expire));
+        timer = timers.after(Duration.ofNanos(wait), () -> loop().execute(this::expire));
     }
 
     private void expire() {
-        alarm = null;
+        timer = null;
         long now = context().timers.nanos();
         boolean unanswered = expire(sent.values(), now, Kind.TIMEOUT, "no answer in time");
         expire(unsent, now, Kind.UNREACHABLE, "no connection in time");
         nextDeadline();
-        Dial dial = connection();
+        OutboundConnection dial = connection();
         if (unanswered
                 && dial != null
                 && now - dial.lastRead() >= context().limits.silence().toNanos()) {
@@ -176,35 +176,35 @@ final class RequestLink extends DialledLink {
         }
     }
 
-    private boolean expire(Collection<Question> questions, long now, Kind kind, String why) {
-        List<Question> late = new ArrayList<>();
-        questions.removeIf(question -> question.deadline - now <= 0 && late.add(question));
-        late.forEach(question -> finish(question, kind, why));
+    private boolean expire(Collection<PendingRequest> requests, long now, Kind kind, String why) {
+        List<PendingRequest> late = new ArrayList<>();
+        requests.removeIf(request -> request.deadline - now <= 0 && late.add(request));
+        late.forEach(request -> finish(request, kind, why));
         return !late.isEmpty();
     }
 
     private void nextDeadline() {
         long now = context().timers.nanos();
         long soonest = Long.MAX_VALUE;
-        for (Question question : sent.values()) {
-            soonest = Math.min(soonest, question.deadline - now);
+        for (PendingRequest request : sent.values()) {
+            soonest = Math.min(soonest, request.deadline - now);
         }
-        for (Question question : unsent) {
-            soonest = Math.min(soonest, question.deadline - now);
+        for (PendingRequest request : unsent) {
+            soonest = Math.min(soonest, request.deadline - now);
         }
         if (soonest != Long.MAX_VALUE) {
             wakeAt(now + soonest);
         }
     }
 
-    private void finish(Question question, Kind kind, String why) {
-        finish(question, new PeerException(kind, kind == Kind.FAILED ? why : peer() + ": " + why));
+    private void finish(PendingRequest request, Kind kind, String why) {
+        finish(request, new PeerException(kind, kind == Kind.FAILED ? why : peer() + ": " + why));
     }
 
-    private void finish(Question question, PeerException why) {
+    private void finish(PendingRequest request, PeerException why) {
         open.decrementAndGet();
         context().meters.requestFailed(why.kind());
-        question.answer.completeExceptionally(why);
+        request.answer.completeExceptionally(why);
     }
 
     private CompletionStage<byte[]> fail(CompletableFuture<byte[]> answer, Kind kind, String why) {

@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class SniSelector extends AbstractSniHandler<SSLEngine> {
     /** Far larger than any legitimate ClientHello. */
-    private static final int LONGEST = 16 << 10;
+    private static final int MAX_HELLO_BYTES = 16 << 10;
 
     private final LinkContext context;
-    private final Accepted accepted;
-    private final AcceptedLink link;
-    private final GuestDesk guests;
+    private final InboundConnections accepted;
+    private final InboundLink link;
+    private final JoiningNodeAdmission guests;
     private boolean refused;
 
-    SniSelector(LinkContext context, Accepted accepted, AcceptedLink link, GuestDesk guests) {
-        super(LONGEST, context.limits.handshakeTime().toMillis());
+    SniSelector(LinkContext context, InboundConnections accepted, InboundLink link, JoiningNodeAdmission guests) {
+        super(MAX_HELLO_BYTES, context.limits.handshakeTime().toMillis());
         this.context = context;
         this.accepted = accepted;
         this.link = link;
@@ -32,10 +32,10 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
 
     @Override
     protected Future<SSLEngine> lookup(ChannelHandlerContext ctx, @Nullable String name) {
-        GuestKind kind = GuestKind.named(name);
+        JoinKind kind = JoinKind.named(name);
         SSLEngine engine = kind == null ? link.tls().server() : guests.engine(kind, link.tls());
         return engine == null
-                ? ctx.executor().newFailedFuture(new GuestsClosedException())
+                ? ctx.executor().newFailedFuture(new JoiningDisabledException())
                 : ctx.executor().newSucceededFuture(engine);
     }
 
@@ -54,24 +54,24 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
         ssl.setHandshakeTimeoutMillis(context.limits.handshakeTime().toMillis());
         ssl.setCloseNotifyFlushTimeoutMillis(0);
         ChannelPipeline pipeline = ctx.pipeline();
-        GuestKind kind = GuestKind.named(name);
+        JoinKind kind = JoinKind.named(name);
         if (kind == null) {
             pipeline.addBefore(pipeline.context(link).name(), "frames", link.decoder());
         } else {
-            GuestLink guest = new GuestLink(context, guests, kind);
+            JoinLink guest = new JoinLink(context, guests, kind);
             pipeline.replace(link, "guest", guest);
             pipeline.addBefore("guest", "frames", guest.decoder());
-            pipeline.addFirst(new GuestInputLimit(context.limits.guestBytes()));
+            pipeline.addFirst(new JoinInputLimit(context.limits.guestBytes()));
             accepted.left(null, ctx.channel());
         }
         pipeline.replace(this, "tls", ssl);
     }
 
     /** Signals that joining nodes are not admitted, so no handshake is started. */
-    private static final class GuestsClosedException extends Exception {
+    private static final class JoiningDisabledException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        GuestsClosedException() {
+        JoiningDisabledException() {
             super("no invitation is open", null, false, false);
         }
     }

@@ -12,7 +12,7 @@ import java.time.Duration;
  * @param handshakes unauthenticated connections; further ones are closed
  * @param handshakeTime the time from connecting until the peer must be authenticated
  * @param redialFirst the initial reconnect delay, which doubles after each failure
- * @param redialMost the maximum reconnect delay
+ * @param redialMax the maximum reconnect delay
  * @param silence a link is closed if a request timed out and nothing was read for this long
  * @param guestBytes the maximum frame size for a joining node
  * @param guests concurrent connections of joining nodes
@@ -27,7 +27,7 @@ public record TransportLimits(
         int handshakes,
         Duration handshakeTime,
         Duration redialFirst,
-        Duration redialMost,
+        Duration redialMax,
         Duration silence,
         int guestBytes,
         int guests,
@@ -53,7 +53,7 @@ public record TransportLimits(
     }
 
     public TransportLimits {
-        if (frameBytes < Frames.LONGEST_HELLO || queueBytes < frameBytes || guestBytes < Frames.LONGEST_HELLO) {
+        if (frameBytes < Frames.MAX_HELLO_BYTES || queueBytes < frameBytes || guestBytes < Frames.MAX_HELLO_BYTES) {
             throw new IllegalArgumentException("a queue holds at least one frame, and a frame at least a greeting");
         }
     }

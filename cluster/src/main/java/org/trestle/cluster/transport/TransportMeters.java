@@ -23,7 +23,7 @@ final class TransportMeters {
     private final Counter sentBytes;
     private final Counter requests;
     private final Counter tells;
-    private final Counter told;
+    private final Counter messageReceived;
     private final AtomicInteger links;
     private final Gauge gauge;
 
@@ -35,7 +35,7 @@ final class TransportMeters {
         sentBytes = registry.counter("cluster.transport.sent.bytes");
         requests = registry.counter("cluster.transport.requests");
         tells = registry.counter("cluster.transport.tells");
-        told = registry.counter("cluster.transport.told");
+        messageReceived = registry.counter("cluster.transport.told");
         links = new AtomicInteger();
         gauge = Gauge.builder("cluster.transport.links", links, AtomicInteger::get)
                 .strongReference(true)
@@ -55,15 +55,15 @@ final class TransportMeters {
                 .increment();
     }
 
-    void tell() {
+    void messageSent() {
         tells.increment();
     }
 
-    void told() {
-        told.increment();
+    void messageReceived() {
+        messageReceived.increment();
     }
 
-    void tellDropped(Reason reason) {
+    void messageDropped(Reason reason) {
         registry.counter("cluster.transport.tells.dropped", "reason", reason.name())
                 .increment();
     }

@@ -26,7 +26,7 @@ final class ByteFormatTest {
     }
 
     @Test
-    void whatCannotBeReadSaysWhy() {
+    void unreadableInputIsExplained() {
         String newer = "the row was written by a newer version of this program; update this node";
         assertEquals(newer, refusal(3, 0, 0, 0, 0));
         assertEquals(newer, refusal(255));

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 final class FailuresTest {
 
     @Test
-    void theCauseIsBeneathWhatFuturesAddAndNoDeeper() {
+    void unwrapsOnlyTheWrappersOfFutures() {
         IOException cause = new IOException("the disk is full", new IllegalStateException("deeper"));
         assertSame(cause, Failures.cause(cause));
         assertSame(cause, Failures.cause(new ExecutionException(new CompletionException(cause))));
-        assertEquals("the disk is full", Failures.words(new CompletionException(cause)));
-        assertEquals("IOException", Failures.words(new CompletionException(new IOException())));
+        assertEquals("the disk is full", Failures.describe(new CompletionException(cause)));
+        assertEquals("IOException", Failures.describe(new CompletionException(new IOException())));
         CompletionException bare = new CompletionException("bare", null);
         assertSame(bare, Failures.cause(bare));
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.NodeBus.Verdict;
+import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
@@ -100,9 +100,9 @@ final class TransportBusTest {
             transport.addresses(BOOK);
             bus = new TransportBus(transport, members, () -> epoch, () -> 7, process, maxBytes, registry);
             bus.receive((from, frame) -> received.add(frame.readInt()));
-            bus.giveBack(back -> {
+            bus.onReturned(back -> {
                 assertEquals(7, back.position());
-                (back.had() ? had : returned).add(back.frame().readInt());
+                (back.acknowledged() ? had : returned).add(back.frame().readInt());
                 ages.add(Duration.between(back.at(), timers.now()).toSeconds());
             });
         }
@@ -123,13 +123,13 @@ final class TransportBusTest {
     @AfterEach
     void release() {
         for (End each : List.of(a, b)) {
-            each.bus.close(new HeldFrames(directory), task -> {});
+            each.bus.close(new HeldFrameStore(directory), task -> {});
         }
         pass(100);
     }
 
     @Test
-    void whatALinkLostIsSentAgainOnceAndInOrder() {
+    void lostFramesAreRetransmittedOnceAndInOrder() {
         for (int seed = 0; seed < Integer.getInteger("trestle.bus.seeds", 200); seed++) {
             new TransportBusTest().breaksNowAndThen(seed);
         }
@@ -139,11 +139,11 @@ final class TransportBusTest {
         Random random = new Random(seed);
         int count = 400;
         for (int i = 0; i < count; i++) {
-            assertEquals(Verdict.SENT, a.bus.sendOrKeep(B, number(i)), "seed " + seed);
+            assertEquals(SendResult.SENT, a.bus.sendOrQueue(B, number(i)), "seed " + seed);
             if (random.nextInt(20) == 0) {
                 network.cut(A, B);
             } else if (random.nextInt(5) == 0) {
-                network.mend(A, B);
+                network.reconnect(A, B);
             }
             pass(random.nextInt(20));
         }
@@ -158,13 +158,13 @@ final class TransportBusTest {
         End sender = new End(C, 1 << 20);
         network.cut(C, B);
         int taken = 0;
-        while (sender.bus.sendOrKeep(B, number(taken)) != Verdict.UNREACHABLE) {
+        while (sender.bus.sendOrQueue(B, number(taken)) != SendResult.UNREACHABLE) {
             assertTrue(++taken < 4096, "tiny frames must be charged with their overhead");
         }
         assertFalse(sender.bus.admits(B, 1000, Priority.ACCOUNT));
         assertTrue(sender.bus.admits(A, 300_000, Priority.ACCOUNT));
         assertFalse(sender.bus.admits(A, 300_000, Priority.ANONYMOUS));
-        assertEquals(Verdict.SENT, sender.bus.sendOrKeep(A, number(7)));
+        assertEquals(SendResult.SENT, sender.bus.sendOrQueue(A, number(7)));
         pass(1000);
         assertEquals(List.of(7), a.received);
 
@@ -175,7 +175,7 @@ final class TransportBusTest {
     }
 
     @Test
-    void whatALostNodeHasNotTakenIsGivenBack() {
+    void framesForALostNodeAreReturned() {
         for (int i = 0; i < 20; i++) {
             a.bus.send(B, number(i));
             pass(50);
@@ -203,7 +203,7 @@ final class TransportBusTest {
      * losing it.
      */
     @Test
-    void whatWasTakenAndNotAcknowledgedIsGivenBackToo() {
+    void receivedButUnacknowledgedFramesAreReturned() {
         a.bus.send(B, number(0));
         pass(10);
         assertEquals(List.of(0), b.received);
@@ -214,13 +214,13 @@ final class TransportBusTest {
     }
 
     @Test
-    void whoWasFencedIsGivenBackWhatItHadSentOnceItServesAgain() {
+    void aFencedSenderGetsItsFramesBackWhenItServesAgain() {
         network.cut(A, B);
         a.bus.send(B, number(0));
         pass(2000);
         a.epoch = 0;
-        assertEquals(Verdict.UNREACHABLE, a.bus.send(B, number(99)));
-        assertEquals(Verdict.SENT, a.bus.sendOrKeep(B, number(1)));
+        assertEquals(SendResult.UNREACHABLE, a.bus.send(B, number(99)));
+        assertEquals(SendResult.SENT, a.bus.sendOrQueue(B, number(1)));
         pass(5000);
         assertEquals(List.of(), a.returned, "it may decide nothing yet");
         network.heal();
@@ -236,7 +236,7 @@ final class TransportBusTest {
     }
 
     @Test
-    void aNewRunOfTheReceiverBeginsAnew() {
+    void aNewEpochOfTheReceiverRestartsTheSequence() {
         a.bus.send(B, number(0));
         pass(100);
         members.runs.put(B, 40L); // the sender has applied the new epoch, but the receiver has not yet
@@ -252,23 +252,23 @@ final class TransportBusTest {
     }
 
     @Test
-    void whatWasPassedOnDoesNotComeBack() {
+    void framesThatWerePassedOnAreNotReturned() {
         a.bus.send(B, number(0));
         pass(300);
         a.bus.send(B, number(1));
         pass(80);
         members.runs.put(B, 40L);
-        a.bus.look();
+        a.bus.checkEpochs();
         pass(100);
         assertEquals(List.of(0, 1), b.received);
         assertEquals(List.of(1), a.had);
     }
 
     @Test
-    void whatTheReceiverCouldNotPassOnComesBackHoweverOld() {
+    void oldFramesThatWereNotPassedOnAreReturned() {
         new End(C);
         network.cut(B, C);
-        b.bus.receive((from, frame) -> b.bus.sendOrKeep(C, frame.copy()));
+        b.bus.receive((from, frame) -> b.bus.sendOrQueue(C, frame.copy()));
         a.bus.send(B, number(0));
         pass(12_000);
         members.ended.add(20L);
@@ -277,10 +277,10 @@ final class TransportBusTest {
     }
 
     @Test
-    void whatIsUrgentIsAcknowledgedAtOnce() {
+    void urgentFramesAreAcknowledgedImmediately() {
         List<String> had = new ArrayList<>();
         a.bus.sendUrgently(B, number(0), () -> had.add("first"));
-        pass((int) IncomingFrames.PAUSE.toMillis() / 2);
+        pass((int) IncomingFrames.ACK_INTERVAL.toMillis() / 2);
         assertEquals(List.of("first"), had);
         network.cut(A, B);
         a.bus.sendUrgently(B, number(1), () -> had.add("second"));
@@ -292,13 +292,13 @@ final class TransportBusTest {
     }
 
     @Test
-    void aTaskRunsWhenOthersHaveHadEverything() {
+    void aTaskRunsWhenAllFramesAreAcknowledged() {
         List<String> done = new ArrayList<>();
-        a.bus.onHad(() -> done.add("nothing"));
+        a.bus.onAcknowledged(() -> done.add("nothing"));
         pass(1);
         network.cut(A, B);
-        a.bus.sendOrKeep(B, number(0));
-        a.bus.onHad(() -> done.add("one"));
+        a.bus.sendOrQueue(B, number(0));
+        a.bus.onAcknowledged(() -> done.add("one"));
         pass(300);
         assertEquals(List.of("nothing"), done);
         network.heal();
@@ -308,9 +308,9 @@ final class TransportBusTest {
     }
 
     @Test
-    void whoStopsWaitsForWhatItHasTakenOver() {
+    void aStoppingNodeWaitsForAcknowledgements() {
         network.cut(A, B);
-        a.bus.sendOrKeep(B, number(0));
+        a.bus.sendOrQueue(B, number(0));
         CompletableFuture<Void> settled = a.bus.settled(Duration.ofSeconds(1)).toCompletableFuture();
         pass(300);
         assertFalse(settled.isDone());
@@ -319,27 +319,27 @@ final class TransportBusTest {
         assertTrue(settled.isDone());
         assertEquals(List.of(0), b.received);
         network.cut(A, B);
-        a.bus.sendOrKeep(B, number(1));
+        a.bus.sendOrQueue(B, number(1));
         settled = a.bus.settled(Duration.ofSeconds(1)).toCompletableFuture();
         pass(1100);
         assertTrue(settled.isDone(), "but not for ever");
     }
 
     @Test
-    void whatNobodyElseHasHadWhenANodeStopsComesBackAfterItsNextStart() {
+    void unacknowledgedFramesAreReturnedAfterARestart() {
         network.cut(A, B);
-        a.bus.sendOrKeep(B, number(0));
+        a.bus.sendOrQueue(B, number(0));
         pass(100);
         a.epoch = 0;
-        assertTrue(a.bus.keep(number(1)));
+        assertTrue(a.bus.holdUntilServing(number(1)));
         pass(100);
-        a.bus.close(new HeldFrames(directory), Runnable::run);
+        a.bus.close(new HeldFrameStore(directory), Runnable::run);
         pass(60_000);
         assertEquals(List.of(), a.returned);
 
         End again = new End(A);
         again.epoch = 0;
-        again.bus.resume(new HeldFrames(directory), Runnable::run);
+        again.bus.resume(new HeldFrameStore(directory), Runnable::run);
         pass(1000);
         assertEquals(List.of(), again.returned, "it does not serve yet");
         again.epoch = 50;
@@ -348,31 +348,31 @@ final class TransportBusTest {
         assertEquals(List.of(61L, 61L), again.ages);
 
         End once = new End(A);
-        once.bus.resume(new HeldFrames(directory), Runnable::run);
+        once.bus.resume(new HeldFrameStore(directory), Runnable::run);
         pass(1000);
         assertEquals(List.of(), once.returned, "once, also when the node is killed then");
     }
 
     @Test
-    void aDamagedFileStopsNobody() throws IOException {
+    void aCorruptFileIsIgnored() throws IOException {
         Files.write(directory.resolve("held"), new byte[] {1, 0, 0, 0, 9, 1});
-        a.bus.resume(new HeldFrames(directory), Runnable::run);
+        a.bus.resume(new HeldFrameStore(directory), Runnable::run);
         pass(100);
         assertEquals(List.of(), a.returned);
     }
 
     @Test
-    void whatWaitsIsBounded() {
+    void theQueueIsBounded() {
         network.cut(A, B);
         ByteBuf big = Unpooled.wrappedBuffer(new byte[1 << 20]);
         int taken = 0;
-        while (a.bus.sendOrKeep(B, big.retainedDuplicate()) != Verdict.UNREACHABLE) {
+        while (a.bus.sendOrQueue(B, big.retainedDuplicate()) != SendResult.UNREACHABLE) {
             taken++;
-            assertTrue(taken <= Outgoing.MOST >> 20, "taken: " + taken);
+            assertTrue(taken <= OutgoingFrames.MAX_UNACKNOWLEDGED_BYTES >> 20, "taken: " + taken);
             pass(5);
         }
         assertTrue(taken >= 10, "taken: " + taken);
-        a.bus.close(new HeldFrames(directory), Runnable::run);
+        a.bus.close(new HeldFrameStore(directory), Runnable::run);
         network.heal();
         pass(1000);
         assertEquals(1, big.refCnt(), "nothing is kept in memory");

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.NodeBus.Verdict;
+import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.TestCluster;
 import org.trestle.cluster.sim.TestNode;
@@ -21,13 +21,13 @@ final class LivenessTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final byte[] NOTHING = {};
 
-    private static Watched serving(long seed) {
-        Watched watched = new Watched(seed, 3);
+    private static LivenessCluster serving(long seed) {
+        LivenessCluster watched = new LivenessCluster(seed, 3);
         assertTrue(watched.within(SECOND.multipliedBy(3), watched::allServe), "three nodes serve");
         return watched;
     }
 
-    private static int follower(Watched watched) {
+    private static int follower(LivenessCluster watched) {
         TestNode leader = watched.cluster.leader();
         for (int number = 1; number <= 3; number++) {
             if (leader != null && !TestCluster.id(number).equals(leader.id())) {
@@ -37,7 +37,7 @@ final class LivenessTest {
         throw new AssertionError("no leader");
     }
 
-    private static int leader(Watched watched) {
+    private static int leader(LivenessCluster watched) {
         TestNode leader = watched.cluster.leader();
         if (leader == null) {
             throw new AssertionError("no leader");
@@ -45,13 +45,13 @@ final class LivenessTest {
         return Integer.parseInt(leader.record().name().substring(4));
     }
 
-    private static boolean up(Watched watched, int judge, int number) {
+    private static boolean up(LivenessCluster watched, int judge, int number) {
         return watched.at(judge).node().state().epochs().up(TestCluster.id(number));
     }
 
     @Test
     void aKilledNodeLosesAllItHasInOneEntryAtOnce() {
-        Watched watched = serving(1);
+        LivenessCluster watched = serving(1);
         int leader = leader(watched);
         int dead = follower(watched);
         TestNode node = watched.at(dead).node();
@@ -70,7 +70,7 @@ final class LivenessTest {
     @Test
     void aNodeBehindAFirewallThatRejectsIsLostOnlyWhenItsLeaseIsOver() {
         for (int seed = 20; seed < 40; seed++) {
-            Watched watched = serving(seed);
+            LivenessCluster watched = serving(seed);
             int alone = seed % 2 == 0 ? follower(watched) : leader(watched);
             NodeId node = TestCluster.id(alone);
             for (TestNode other : watched.cluster.nodes()) {
@@ -90,8 +90,8 @@ final class LivenessTest {
     }
 
     @Test
-    void aNodeThatTakesLeaveIsLostAtOnce() {
-        Watched watched = serving(41);
+    void aNodeThatShutsDownIsLostImmediately() {
+        LivenessCluster watched = serving(41);
         int leaver = follower(watched);
         int leader = leader(watched);
         watched.at(leaver).liveness().close();
@@ -99,11 +99,11 @@ final class LivenessTest {
     }
 
     @Test
-    void aFrozenNodeIsLostAfterLeaseAndMarginAndComesBackAsANewRun() {
-        Watched watched = serving(2);
+    void aFrozenNodeIsLostAfterLeaseAndMarginAndReturnsInANewEpoch() {
+        LivenessCluster watched = serving(2);
         int leader = leader(watched);
         int frozen = follower(watched);
-        Watched.Process process = watched.at(frozen);
+        LivenessCluster.Process process = watched.at(frozen);
         long before = process.liveness().epoch();
         process.node().process().freeze();
         watched.cluster.timers().advance(Duration.ofMillis(1900));
@@ -119,10 +119,10 @@ final class LivenessTest {
     }
 
     @Test
-    void aLoneNodeThatStoodStillServesOn() {
-        Watched watched = new Watched(9, 1);
+    void aSingleNodeKeepsServingAfterAPause() {
+        LivenessCluster watched = new LivenessCluster(9, 1);
         assertTrue(watched.within(SECOND.multipliedBy(3), watched::allServe), "it serves");
-        Watched.Process process = watched.at(1);
+        LivenessCluster.Process process = watched.at(1);
         long before = process.liveness().epoch();
         process.serving().clear();
         process.node().process().freeze();
@@ -135,7 +135,7 @@ final class LivenessTest {
 
     @Test
     void aMinorityFencesItselfWithinTheLeaseAndServesAgainWhenHealed() {
-        Watched watched = serving(3);
+        LivenessCluster watched = serving(3);
         int alone = leader(watched);
         List<NodeId> others = watched.cluster.nodes().stream()
                 .map(TestNode::id)
@@ -152,12 +152,12 @@ final class LivenessTest {
     }
 
     @Test
-    void framesOfAnEndedRunAreDropped() {
-        Watched watched = serving(4);
+    void framesOfAnEndedEpochAreDropped() {
+        LivenessCluster watched = serving(4);
         int leader = leader(watched);
         int silent = follower(watched);
-        Watched.Process sender = watched.at(silent);
-        assertNotEquals(Verdict.UNREACHABLE, send(sender, leader, "first"));
+        LivenessCluster.Process sender = watched.at(silent);
+        assertNotEquals(SendResult.UNREACHABLE, send(sender, leader, "first"));
         watched.cluster.timers().advance(Duration.ofMillis(50));
         assertEquals(List.of("first"), watched.at(leader).received());
 
@@ -176,14 +176,14 @@ final class LivenessTest {
         assertEquals(List.of("first", "again"), watched.at(leader).received(), "a new run is heard");
     }
 
-    private static Verdict send(Watched.Process from, int to, String text) {
+    private static SendResult send(LivenessCluster.Process from, int to, String text) {
         ByteBuf frame = Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII);
         return from.bus().send(TestCluster.id(to), frame);
     }
 
     @Test
     void aFencedNodeSendsNothing() {
-        Watched watched = serving(5);
+        LivenessCluster watched = serving(5);
         int alone = follower(watched);
         watched.cluster.network().cut(TestCluster.id(alone), TestCluster.id(leader(watched)));
         watched.cluster
@@ -196,36 +196,36 @@ final class LivenessTest {
                                 .toList()));
         assertTrue(watched.within(
                 SECOND.multipliedBy(3), () -> !watched.at(alone).liveness().serving()));
-        assertEquals(Verdict.UNREACHABLE, send(watched.at(alone), leader(watched), "x"));
+        assertEquals(SendResult.UNREACHABLE, send(watched.at(alone), leader(watched), "x"));
     }
 
     @Test
-    void aBindIsWaitedForWhereItCanBeReachedAndNoLonger() {
-        Watched watched = serving(6);
-        Watched.Process process = watched.at(leader(watched));
+    void aBindWaitsOnlyForReachableMembers() {
+        LivenessCluster watched = serving(6);
+        LivenessCluster.Process process = watched.at(leader(watched));
         long index = watched.cluster
                 .await(process.node().directory().bind("a@x", "r", "s", NOTHING))
                 .index();
-        watched.cluster.await(process.liveness().everywhere(index));
-        for (Watched.Process other : watched.all()) {
+        watched.cluster.await(process.liveness().awaitAppliedEverywhere(index));
+        for (LivenessCluster.Process other : watched.all()) {
             assertTrue(other.node().state().appliedIndex() >= index);
         }
         watched.at(follower(watched)).node().process().freeze();
         long later = index + 1;
         long started = watched.cluster.timers().nanos();
         watched.cluster.await(process.node().directory().unbind("a@x", "r", "s"));
-        watched.cluster.await(process.liveness().everywhere(later));
+        watched.cluster.await(process.liveness().awaitAppliedEverywhere(later));
         long millis = (watched.cluster.timers().nanos() - started) / 1_000_000;
         assertTrue(millis >= 500 && millis <= 1000, "bounded, was " + millis);
     }
 
     /** Two nodes must never serve one JID, although a partitioned node may use it until its lease expires. */
     @Test
-    void whoHadAJidServesNoMoreWhenItIsBoundAgain() {
+    void thePreviousOwnerIsFencedBeforeARebindCompletes() {
         for (int seed = 50; seed < 70; seed++) {
-            Watched watched = serving(seed);
+            LivenessCluster watched = serving(seed);
             int alone = seed % 2 == 0 ? follower(watched) : leader(watched);
-            Watched.Process other = watched.at(alone % 3 + 1);
+            LivenessCluster.Process other = watched.at(alone % 3 + 1);
             List<NodeId> others = watched.cluster.nodes().stream()
                     .map(TestNode::id)
                     .filter(id -> !id.equals(TestCluster.id(alone)))
@@ -234,7 +234,7 @@ final class LivenessTest {
             watched.cluster.await(other.node().directory().unbind("a@x", "r", "s"));
             long index = other.node().state().appliedIndex();
             long before = watched.cluster.timers().nanos();
-            watched.cluster.await(other.liveness().everywhere(index, TestCluster.id(alone)));
+            watched.cluster.await(other.liveness().awaitAppliedEverywhere(index, TestCluster.id(alone)));
             assertFalse(watched.at(alone).liveness().serving(), "seed " + seed);
             long millis = (watched.cluster.timers().nanos() - before) / 1_000_000;
             assertTrue(millis <= 2500, "bounded, was " + millis);
@@ -243,7 +243,7 @@ final class LivenessTest {
 
     /** Under any network faults, no running process serves in an epoch that the cluster has ended. */
     @Test
-    void nobodyServesWhoWasDeclaredLost() {
+    void aNodeDeclaredLostNeverServes() {
         int seeds = Integer.getInteger("trestle.liveness.seeds", 60);
         for (int seed = Integer.getInteger("trestle.seed", 0); seed < seeds; seed++) {
             chaos(seed);
@@ -251,7 +251,7 @@ final class LivenessTest {
     }
 
     private static void chaos(long seed) {
-        Watched watched = serving(1000 + seed);
+        LivenessCluster watched = serving(1000 + seed);
         watched.cluster.timers().afterEach(() -> check(watched, seed));
         Random random = new Random(seed);
         for (int round = 0; round < 6; round++) {
@@ -269,7 +269,7 @@ final class LivenessTest {
         assertTrue(watched.within(SECOND.multipliedBy(10), watched::allServe), "all serve at last, seed " + seed);
     }
 
-    private static void disturb(Watched watched, Random random) {
+    private static void disturb(LivenessCluster watched, Random random) {
         int number = 1 + random.nextInt(3);
         switch (random.nextInt(4)) {
             case 0 -> watched.kill(number);
@@ -290,12 +290,12 @@ final class LivenessTest {
         }
     }
 
-    private static void check(Watched watched, long seed) {
-        for (Watched.Process process : watched.all()) {
+    private static void check(LivenessCluster watched, long seed) {
+        for (LivenessCluster.Process process : watched.all()) {
             if (!process.liveness().serving() || !process.node().process().running()) {
                 continue;
             }
-            for (Watched.Process witness : watched.all()) {
+            for (LivenessCluster.Process witness : watched.all()) {
                 boolean ended = !witness.node()
                         .state()
                         .epochs()

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.LogEngine.Start;
-import org.trestle.cluster.log.Nodes.Node;
 
 /** The conformance tests that every engine of the replicated log must pass. */
 public abstract class EngineConformance {
@@ -31,8 +31,8 @@ public abstract class EngineConformance {
     /** Replaces the old part of {@code log} by a snapshot; completes when the old part is gone. */
     protected abstract CompletableFuture<Void> compact(ReplicatedLog log);
 
-    protected Nodes nodes() {
-        return new Nodes(directory, this::engine, Tally::new, Nodes.TUNING);
+    protected LogCluster nodes() {
+        return new LogCluster(directory, this::engine, RecordingMachine::new, LogCluster.TUNING);
     }
 
     private static long millis(Runnable task) {
@@ -43,26 +43,27 @@ public abstract class EngineConformance {
 
     @Test
     void aClusterOfOneCommitsAndComesBack() {
-        try (Nodes nodes = nodes()) {
+        try (LogCluster nodes = nodes()) {
             Node one = nodes.add().start(Start.BOOTSTRAP);
-            Nodes.submit(one, "a", 100);
+            LogCluster.submit(one, "a", 100);
             assertEquals(100, one.tally().count());
-            assertEquals(100, Nodes.get(one.log().barrier()));
+            assertEquals(100, LogCluster.get(one.log().barrier()));
             one.kill();
             one.restart();
-            Nodes.submit(one, "b", 1);
+            LogCluster.submit(one, "b", 1);
             assertEquals(101, one.tally().count());
         }
     }
 
     @Test
     void everyNodeAppliesTheSameCommandsInTheSameOrder() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             List<Thread> writers = nodes.all.stream()
-                    .map(node -> new Thread(() -> Nodes.submit(node, node.id + "-", 500)))
+                    .map(node -> new Thread(() -> LogCluster.submit(node, node.id + "-", 500)))
                     .toList();
             writers.forEach(Thread::start);
-            nodes.await("all commands", Nodes.SOON, () -> nodes.get(0).tally().count() == 1500);
+            nodes.await(
+                    "all commands", LogCluster.SOON, () -> nodes.get(0).tally().count() == 1500);
             assertEquals(1500, nodes.agree());
             assertEquals(nodes.get(0).tally().words(), nodes.get(2).tally().words());
         }
@@ -70,15 +71,15 @@ public abstract class EngineConformance {
 
     @Test
     void theLogOfTheLastNodeHasEverythingWhenItIsReadAlone() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             Node last = nodes.follower();
-            Nodes.submit(last, "a", 100);
+            LogCluster.submit(last, "a", 100);
             nodes.running().forEach(Node::kill);
             last.restart();
             assertEquals(0, last.tally().count(), "nothing counts without a quorum");
             last.kill();
             last.start(Start.ALONE);
-            assertEquals(100, Nodes.get(last.log().barrier()));
+            assertEquals(100, LogCluster.get(last.log().barrier()));
             assertEquals(100, last.tally().count());
             assertEquals(1, nodes.voters(last));
         }
@@ -86,43 +87,43 @@ public abstract class EngineConformance {
 
     @Test
     void aWriteIsVisibleWhereItWasMade() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             Node follower = nodes.follower();
             for (int i = 1; i <= 50; i++) {
-                byte[] place = Nodes.get(follower.log().submit(Nodes.bytes("w" + i)));
+                byte[] place = LogCluster.get(follower.log().submit(LogCluster.bytes("w" + i)));
                 assertEquals(i, java.nio.ByteBuffer.wrap(place).getLong());
                 assertTrue(follower.tally().count() >= i);
-                assertEquals(i, Nodes.get(follower.log().barrier()));
+                assertEquals(i, LogCluster.get(follower.log().barrier()));
             }
         }
     }
 
     @Test
     void aWriteOnAFollowerOfAnIdleClusterIsQuick() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             Node follower = nodes.follower();
             List<Long> took = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
                 String word = "idle-" + i;
                 long start = System.nanoTime();
-                Nodes.get(follower.log().submit(Nodes.bytes(word)));
+                LogCluster.get(follower.log().submit(LogCluster.bytes(word)));
                 took.add((System.nanoTime() - start) / 1_000);
                 nodes.pause(Duration.ofMillis(13));
             }
             took.sort(null);
-            Measured.note("write on a follower, idle, p50", took.get(20) + " us, max " + took.get(39) + " us");
+            MeasurementReport.note("write on a follower, idle, p50", took.get(20) + " us, max " + took.get(39) + " us");
         }
     }
 
     @Test
     void aLostLeaderIsReplacedAtOnceAndNothingAcknowledgedIsLost() {
-        try (Nodes nodes = nodes().form(3)) {
-            Nodes.submit(nodes.get(0), "before-", 100);
+        try (LogCluster nodes = nodes().form(3)) {
+            LogCluster.submit(nodes.get(0), "before-", 100);
             Node leader = nodes.leader();
             Node other = nodes.follower();
             leader.kill();
-            long took = millis(() -> Nodes.submit(other, "after-", 1));
-            Measured.note("first write after a kill of the leader", took + " ms");
+            long took = millis(() -> LogCluster.submit(other, "after-", 1));
+            MeasurementReport.note("first write after a kill of the leader", took + " ms");
             assertEquals(101, nodes.agree());
             leader.restart();
             assertEquals(101, nodes.agree());
@@ -131,16 +132,16 @@ public abstract class EngineConformance {
 
     @Test
     void aFrozenLeaderIsReplacedAndFollowsWhenItWakes() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             Node leader = nodes.leader();
             List<Node> others = nodes.others(leader);
             nodes.hub.freeze(leader.id);
-            long took = millis(() -> Nodes.submit(others.get(0), "meanwhile-", 10));
-            Measured.note("first write after a freeze of the leader", took + " ms");
+            long took = millis(() -> LogCluster.submit(others.get(0), "meanwhile-", 10));
+            MeasurementReport.note("first write after a freeze of the leader", took + " ms");
             nodes.hub.thaw(leader.id);
             assertEquals(10, nodes.agree());
             nodes.expect(nodes.leader() != leader, "who was replaced leads no more");
-            Nodes.submit(leader, "awake-", 1);
+            LogCluster.submit(leader, "awake-", 1);
             assertEquals(11, nodes.agree());
         }
     }
@@ -153,24 +154,24 @@ public abstract class EngineConformance {
                 LogTuning.LAN.request(),
                 Duration.ofSeconds(8),
                 LogTuning.LAN.pending());
-        try (Nodes nodes = new Nodes(directory, this::engine, Tally::new, hasty).form(3)) {
+        try (LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, hasty).form(3)) {
             Node leader = nodes.leader();
             List<Node> others = nodes.others(leader);
             nodes.hub.isolate(leader.id, nodes.ids());
             CompletableFuture<byte[]> lonely =
-                    leader.log().submit(Nodes.bytes("lonely")).toCompletableFuture();
+                    leader.log().submit(LogCluster.bytes("lonely")).toCompletableFuture();
             long took = millis(() -> nodes.await(
                     "the isolated leader to step down",
-                    Nodes.SOON,
+                    LogCluster.SOON,
                     () -> !leader.log().status().leading()));
-            Measured.note("an isolated leader steps down after", took + " ms");
-            Nodes.submit(others.get(0), "majority-", 20);
+            MeasurementReport.note("an isolated leader steps down after", took + " ms");
+            LogCluster.submit(others.get(0), "majority-", 20);
             ExecutionException refused = assertThrows(ExecutionException.class, () -> lonely.get(90, TimeUnit.SECONDS));
             assertTrue(refused.getCause() instanceof ClusterUnavailableException);
-            long silence = nodes.hub.timers().nanos() - leader.log().status().quorumHeard();
+            long silence = nodes.hub.timers().nanos() - leader.log().status().lastQuorumContact();
             assertTrue(silence > 1_500_000_000L, "quorum heard " + silence / 1_000_000 + " ms ago");
             nodes.hub.heal();
-            Nodes.submit(leader, "healed-", 1);
+            LogCluster.submit(leader, "healed-", 1);
             long count = nodes.agree();
             assertTrue(count == 21 || count == 22, "the refused command may or may not have taken effect: " + count);
         }
@@ -178,10 +179,10 @@ public abstract class EngineConformance {
 
     @Test
     void everyNodeKnowsWhenItWasInTouchWithAQuorum() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             nodes.pause(Duration.ofMillis(300));
             for (Node node : nodes.all) {
-                long age = nodes.hub.timers().nanos() - node.log().status().quorumHeard();
+                long age = nodes.hub.timers().nanos() - node.log().status().lastQuorumContact();
                 nodes.expect(age < 250_000_000L, "heard less than " + age / 1_000_000 + " ms ago");
             }
             AtomicLong worst = new AtomicLong();
@@ -189,7 +190,7 @@ public abstract class EngineConformance {
                 nodes.handOver(
                         nodes.leader(),
                         () -> nodes.all.forEach(node -> worst.accumulateAndGet(
-                                nodes.hub.timers().nanos() - node.log().status().quorumHeard(), Math::max)));
+                                nodes.hub.timers().nanos() - node.log().status().lastQuorumContact(), Math::max)));
             }
             nodes.expect(worst.get() < 700_000_000L, "heard less than " + worst.get() / 1_000_000 + " ms ago");
             Node leader = nodes.leader();
@@ -198,27 +199,27 @@ public abstract class EngineConformance {
             nodes.pause(Duration.ofMillis(1500));
             assertTrue(nodes.losesTouch(cut), "an isolated node must stop renewing its lease");
             long now = nodes.hub.timers().nanos();
-            nodes.expect(now - cut.log().status().quorumHeard() > 1_000_000_000L, "who is cut off hears nobody");
-            nodes.expect(now - leader.log().status().quorumHeard() < 250_000_000L, "the leader hears the other");
+            nodes.expect(now - cut.log().status().lastQuorumContact() > 1_000_000_000L, "who is cut off hears nobody");
+            nodes.expect(now - leader.log().status().lastQuorumContact() < 250_000_000L, "the leader hears the other");
         }
     }
 
     @Test
-    void aReturningNodeDeposesNobody() {
-        try (Nodes nodes = nodes().form(3)) {
+    void aReturningNodeDoesNotDeposeTheLeader() {
+        try (LogCluster nodes = nodes().form(3)) {
             Node leader = nodes.leader();
             Node away = nodes.follower();
             long term = leader.log().status().term();
             nodes.hub.isolate(away.id, nodes.ids());
-            Nodes.submit(leader, "while-away-", 20);
+            LogCluster.submit(leader, "while-away-", 20);
             nodes.pause(Duration.ofMillis(2000));
             nodes.hub.heal();
-            Nodes.submit(away, "back-", 1);
+            LogCluster.submit(away, "back-", 1);
             assertEquals(21, nodes.agree());
             away.kill();
-            Nodes.submit(leader, "while-dead-", 20);
+            LogCluster.submit(leader, "while-dead-", 20);
             away.restart();
-            Nodes.submit(away, "again-", 1);
+            LogCluster.submit(away, "again-", 1);
             assertEquals(42, nodes.agree());
             for (int i = 0; i < 4; i++) { // it hears the other follower but not the leader, so it starts a pre-vote
                 nodes.hub.silence(leader.id, away.id);
@@ -232,20 +233,20 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void whatOnlyALostLeaderHadNeverTakesEffect() {
-        try (Nodes nodes = nodes().form(3)) {
-            Nodes.submit(nodes.get(0), "both-", 10);
+    void unreplicatedEntriesOfALostLeaderNeverTakeEffect() {
+        try (LogCluster nodes = nodes().form(3)) {
+            LogCluster.submit(nodes.get(0), "both-", 10);
             Node leader = nodes.leader();
             List<Node> others = nodes.others(leader);
             nodes.hub.isolate(leader.id, nodes.ids());
             for (int i = 0; i < 5; i++) {
-                leader.log().submit(Nodes.bytes("lost-" + i));
+                leader.log().submit(LogCluster.bytes("lost-" + i));
             }
-            Nodes.submit(others.get(0), "kept-", 5);
+            LogCluster.submit(others.get(0), "kept-", 5);
             leader.kill();
             nodes.hub.heal();
             leader.restart();
-            Nodes.submit(others.get(0), "then-", 5);
+            LogCluster.submit(others.get(0), "then-", 5);
             assertEquals(20, nodes.agree());
             assertFalse(leader.tally().words().contains("lost-0"));
         }
@@ -253,12 +254,12 @@ public abstract class EngineConformance {
 
     @Test
     void allNodesComeBackFromDisk() {
-        try (Nodes nodes = nodes().form(3)) {
-            Nodes.submit(nodes.get(1), "kept-", 300);
+        try (LogCluster nodes = nodes().form(3)) {
+            LogCluster.submit(nodes.get(1), "kept-", 300);
             nodes.agree();
             nodes.all.forEach(Node::kill);
             nodes.all.forEach(Node::restart);
-            Nodes.submit(nodes.get(2), "new-", 1);
+            LogCluster.submit(nodes.get(2), "new-", 1);
             assertEquals(301, nodes.agree());
             nodes.awaitVoters(nodes.get(0), 3);
         }
@@ -266,11 +267,12 @@ public abstract class EngineConformance {
 
     @Test
     void nodesJoinUnderLoad() {
-        try (Nodes nodes = nodes().form(1)) {
-            Load load = new Load(nodes, 2);
+        try (LogCluster nodes = nodes().form(1)) {
+            WriteLoad load = new WriteLoad(nodes, 2);
             nodes.pause(Duration.ofMillis(100));
             for (int i = 0; i < 4; i++) {
-                Measured.note("join under load", millis(() -> nodes.add().join()) + " ms");
+                MeasurementReport.note(
+                        "join under load", millis(() -> nodes.add().join()) + " ms");
             }
             load.finish();
             nodes.agree();
@@ -281,50 +283,50 @@ public abstract class EngineConformance {
 
     @Test
     void removedMembersAreGoneForGood() {
-        try (Nodes nodes = nodes().form(4)) {
+        try (LogCluster nodes = nodes().form(4)) {
             Node leader = nodes.leader();
             Node gone = nodes.follower();
-            Nodes.get(leader.log().remove(gone.id));
-            Nodes.get(leader.log().remove(gone.id));
+            LogCluster.get(leader.log().remove(gone.id));
+            LogCluster.get(leader.log().remove(gone.id));
             nodes.awaitVoters(leader, 3);
-            nodes.await("the removed node to know", Nodes.SOON, () -> !nodes.knows(gone, gone.id));
+            nodes.await("the removed node to know", LogCluster.SOON, () -> !nodes.knows(gone, gone.id));
             nodes.pause(Duration.ofMillis(500));
             nodes.expect(leader.log().status().leading(), "who was removed calls no election");
-            assertThrows(AssertionError.class, () -> Nodes.get(gone.log().join(List.of(leader.id))));
+            assertThrows(AssertionError.class, () -> LogCluster.get(gone.log().join(List.of(leader.id))));
             gone.kill();
 
             Node self = nodes.follower();
-            Nodes.get(self.log().remove(self.id));
-            nodes.await("the removed node to know", Nodes.SOON, () -> !nodes.knows(self, self.id));
+            LogCluster.get(self.log().remove(self.id));
+            nodes.await("the removed node to know", LogCluster.SOON, () -> !nodes.knows(self, self.id));
             self.kill();
             nodes.awaitVoters(leader, 2);
-            Nodes.submit(leader, "two-", 1);
+            LogCluster.submit(leader, "two-", 1);
             assertEquals(1, nodes.agree());
         }
     }
 
     @Test
     void theLeaderCanBeRemovedByItselfAndByOthers() {
-        try (Nodes nodes = nodes().form(4)) {
+        try (LogCluster nodes = nodes().form(4)) {
             Node first = nodes.leader();
-            Nodes.get(first.log().remove(first.id));
+            LogCluster.get(first.log().remove(first.id));
             first.kill();
             Node second = nodes.leader();
-            Nodes.get(nodes.follower().log().remove(second.id));
+            LogCluster.get(nodes.follower().log().remove(second.id));
             second.kill();
             nodes.awaitVoters(nodes.leader(), 2);
-            Nodes.submit(nodes.follower(), "left-", 5);
+            LogCluster.submit(nodes.follower(), "left-", 5);
             assertEquals(5, nodes.agree());
         }
     }
 
     @Test
     void leadershipIsHandedOverWithoutAGap() {
-        try (Nodes nodes = nodes().form(3)) {
+        try (LogCluster nodes = nodes().form(3)) {
             Node leader = nodes.leader();
-            Load load = new Load(nodes, 1);
+            WriteLoad load = new WriteLoad(nodes, 1);
             long took = millis(() -> nodes.handOver(leader, () -> {}));
-            Measured.note("handing over leadership", took + " ms");
+            MeasurementReport.note("handing over leadership", took + " ms");
             nodes.expect(nodes.leader() != leader, "somebody else leads");
             load.finish();
             nodes.agree();
@@ -334,42 +336,42 @@ public abstract class EngineConformance {
 
     @Test
     void disksAreWipedAndReplacedThreeTimesWithASnapshotPresent() {
-        try (Nodes nodes = nodes().form(3)) {
-            Nodes.submit(nodes.get(0), "a-command-of-some-length-so-that-the-log-grows-", 60_000);
+        try (LogCluster nodes = nodes().form(3)) {
+            LogCluster.submit(nodes.get(0), "a-command-of-some-length-so-that-the-log-grows-", 60_000);
             nodes.agree();
-            nodes.all.stream().map(node -> compact(node.log())).toList().forEach(Nodes::get);
+            nodes.all.stream().map(node -> compact(node.log())).toList().forEach(LogCluster::get);
             for (int round = 0; round < 3; round++) {
-                Nodes.submit(nodes.leader(), "round-" + round + "-", 100);
+                LogCluster.submit(nodes.leader(), "round-" + round + "-", 100);
                 Node lost = nodes.follower();
                 lost.kill();
                 lost.wipe();
-                Nodes.get(nodes.leader().log().remove(lost.id));
+                LogCluster.get(nodes.leader().log().remove(lost.id));
                 Node fresh = nodes.add().join();
                 nodes.awaitVoters(fresh, 3);
                 assertEquals(60_000 + 100L * (round + 1), nodes.agree());
             }
             Node old = nodes.leader();
             old.kill();
-            Nodes.submit(nodes.leader(), "end-", 1);
+            LogCluster.submit(nodes.leader(), "end-", 1);
             assertEquals(60_301, nodes.agree());
             List<Node> left = nodes.running();
             left.forEach(Node::kill);
             left.forEach(Node::restart);
             old.restart();
-            Nodes.submit(old, "last-", 1);
+            LogCluster.submit(old, "last-", 1);
             assertEquals(60_302, nodes.agree());
         }
     }
 
     @Test
-    void whatWaitsIsBounded() {
+    void theCommandQueueIsBounded() {
         LogTuning small = new LogTuning(
                 LogTuning.LAN.election(),
                 LogTuning.LAN.heartbeat(),
                 LogTuning.LAN.request(),
                 Duration.ofMillis(300),
                 10_000);
-        try (Nodes nodes = new Nodes(directory, this::engine, Tally::new, small)) {
+        try (LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, small)) {
             Node one = nodes.add().start(Start.JOIN);
             List<CompletableFuture<byte[]>> done = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
@@ -385,9 +387,9 @@ public abstract class EngineConformance {
 
     @Test
     void aLogIsOpenedOnlyByItsOwner() {
-        try (Nodes nodes = nodes().form(1)) {
+        try (LogCluster nodes = nodes().form(1)) {
             Node one = nodes.get(0);
-            Nodes.submit(one, "x", 1);
+            LogCluster.submit(one, "x", 1);
             one.kill();
             NodeId other = NodeId.random(new java.security.SecureRandom());
             String message = nodes.refused(other, one.directory, Start.RESUME);
@@ -401,8 +403,8 @@ public abstract class EngineConformance {
     @Test
     void leadersAreKilledUnderLoadAndNothingAcknowledgedIsLost() {
         int kills = Integer.getInteger("trestle.kills", 10);
-        try (Nodes nodes = nodes().form(3)) {
-            Load load = new Load(nodes, 3);
+        try (LogCluster nodes = nodes().form(3)) {
+            WriteLoad load = new WriteLoad(nodes, 3);
             List<Long> outages = new ArrayList<>();
             for (int i = 0; i < kills; i++) {
                 nodes.pause(Duration.ofMillis(150));
@@ -410,27 +412,28 @@ public abstract class EngineConformance {
                 Node other = nodes.follower();
                 leader.kill();
                 long start = System.nanoTime();
-                Nodes.get(other.log().submit(Nodes.bytes("probe-" + i)));
+                LogCluster.get(other.log().submit(LogCluster.bytes("probe-" + i)));
                 outages.add((System.nanoTime() - start) / 1_000_000);
                 leader.restart();
-                Nodes.get(leader.log().barrier());
+                LogCluster.get(leader.log().barrier());
             }
             load.finish();
             nodes.agree();
             load.check();
             outages.sort(null);
-            Measured.kills(outages, load.acknowledged());
+            MeasurementReport.kills(outages, load.acknowledged());
         }
     }
 
     @Test
     void twentyThousandCommandsAtOnceAreCommitted() {
-        try (Nodes nodes = new Nodes(directory, this::engine, () -> new Tally(1000), Nodes.TUNING).form(3)) {
-            Nodes.submit(nodes.leader(), "warm-", 20_000);
-            long took = millis(() -> Nodes.submit(nodes.leader(), "hundred-bytes-".repeat(7), 20_000));
-            Measured.note("20,000 commands of 100 bytes through the leader", took + " ms");
-            long via = millis(() -> Nodes.submit(nodes.follower(), "hundred-bytes-".repeat(7), 20_000));
-            Measured.note("20,000 commands of 100 bytes through a follower", via + " ms");
+        try (LogCluster nodes =
+                new LogCluster(directory, this::engine, () -> new RecordingMachine(1000), LogCluster.TUNING).form(3)) {
+            LogCluster.submit(nodes.leader(), "warm-", 20_000);
+            long took = millis(() -> LogCluster.submit(nodes.leader(), "hundred-bytes-".repeat(7), 20_000));
+            MeasurementReport.note("20,000 commands of 100 bytes through the leader", took + " ms");
+            long via = millis(() -> LogCluster.submit(nodes.follower(), "hundred-bytes-".repeat(7), 20_000));
+            MeasurementReport.note("20,000 commands of 100 bytes through a follower", via + " ms");
             assertEquals(60_000, nodes.agree());
         }
     }

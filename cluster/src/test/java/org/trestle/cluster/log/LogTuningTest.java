@@ -9,18 +9,19 @@ import org.junit.jupiter.api.Test;
 final class LogTuningTest {
 
     @Test
-    void twoHeartbeatsAtRestFitIntoHalfOfALease() {
+    void twoIdleHeartbeatsFitIntoHalfOfALease() {
         for (int millis = 300; millis < 20_000; millis += 50) {
             Duration lease = Duration.ofMillis(millis);
-            LogTuning tuning = LogTuning.LAN.within(lease);
-            Duration pause = tuning.silence().plus(tuning.rest());
+            LogTuning tuning = LogTuning.LAN.forLease(lease);
+            Duration pause = tuning.heartbeatInterval().plus(tuning.idleDelay());
             assertTrue(
-                    tuning.rest().isZero() || pause.multipliedBy(4).compareTo(lease) <= 0,
-                    () -> tuning.rest() + " for " + lease);
+                    tuning.idleDelay().isZero() || pause.multipliedBy(4).compareTo(lease) <= 0,
+                    () -> tuning.idleDelay() + " for " + lease);
         }
         assertEquals(
                 Duration.ofMillis(300),
-                LogTuning.LAN.within(Duration.ofSeconds(2)).rest());
-        assertEquals(Duration.ZERO, LogTuning.LAN.within(Duration.ofMillis(300)).rest());
+                LogTuning.LAN.forLease(Duration.ofSeconds(2)).idleDelay());
+        assertEquals(
+                Duration.ZERO, LogTuning.LAN.forLease(Duration.ofMillis(300)).idleDelay());
     }
 }

@@ -31,7 +31,7 @@ final class MembershipRowsTest {
     }
 
     @Test
-    void aNodeOnItsWayIn() {
+    void aJoiningNode() {
         MembershipRows.Joining joining = new MembershipRows.Joining(
                 NODE, "n\u00f6", NodeAddress.parse("192.0.2.1:9", 1), NodeAddress.parse("a.test:8", 1), THEN);
         assertEquals(

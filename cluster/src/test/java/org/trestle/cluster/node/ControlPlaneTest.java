@@ -29,7 +29,7 @@ final class ControlPlaneTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final CountDownLatch fenced = new CountDownLatch(1);
@@ -39,9 +39,9 @@ final class ControlPlaneTest {
         for (int number = 1; number <= 3; number++) {
             nodes.add(grounds.open(grounds.settings(data.resolve("n" + number), number, LEASE)));
         }
-        Grounds.await(nodes.get(0).initialize(words -> {}));
-        Grounds.join(nodes.get(1), nodes.get(0), true);
-        Grounds.join(nodes.get(2), nodes.get(0), true);
+        LoopbackCluster.await(nodes.get(0).initialize(words -> {}));
+        LoopbackCluster.join(nodes.get(1), nodes.get(0), true);
+        LoopbackCluster.join(nodes.get(2), nodes.get(0), true);
         grounds.agree(nodes.toArray(ClusterNode[]::new));
         for (ClusterNode node : nodes) {
             node.onServing(serving -> {
@@ -82,18 +82,18 @@ final class ControlPlaneTest {
         assertTrue(blocked.await(60, TimeUnit.SECONDS));
 
         assertLeasesHoldWhileBlocked();
-        Grounds.await(commit);
+        LoopbackCluster.await(commit);
     }
 
     private void assertLeasesHoldWhileBlocked() throws Exception {
         assertFalse(fenced.await(BLOCKED.toMillis(), TimeUnit.MILLISECONDS), "a node was fenced");
         assertEquals(
                 List.of(true, true, true),
-                nodes.stream().map(ClusterNode::mayAct).toList(),
+                nodes.stream().map(ClusterNode::hasValidLease).toList(),
                 "every node holds its lease");
         released.complete(null);
         for (ClusterNode node : nodes) {
-            Grounds.put(node, "domains", node.self().value());
+            LoopbackCluster.put(node, "domains", node.self().value());
         }
         assertEquals(1, fenced.getCount(), "a node was fenced after its threads were released");
     }

@@ -56,10 +56,10 @@ final class FullStateIT {
                 "-XX:+ExitOnOutOfMemoryError",
                 "--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED",
                 "--add-opens=java.base/java.util=ALL-UNNAMED",
-                "-Dtrestle.test.network=" + Grounds.NETWORK,
+                "-Dtrestle.test.network=" + LoopbackCluster.NETWORK,
                 "-cp",
                 ClassPath.ofTests(),
-                FullNode.class.getName(),
+                FullStateProcess.class.getName(),
                 data.resolve(folder).toString()));
         command.addAll(List.of(args));
         Process process = new ProcessBuilder(command)
@@ -77,17 +77,17 @@ final class FullStateIT {
 
         Child small = start("120m", "n1", "1", "serve");
         assertTrue(small.process.waitFor(120, TimeUnit.SECONDS), "it neither serves nor ends");
-        String said = small.out
+        String output = small.out
                 .lines()
                 .filter(line -> line.contains("-Xmx"))
                 .findFirst()
                 .orElse(null);
-        assertNotNull(said, () -> "it does not say how much memory it wants");
-        assertTrue(said.contains("start it with TRESTLE_JAVA_OPTS=-Xmx"), said);
+        assertNotNull(output, () -> "it does not say how much memory it wants");
+        assertTrue(output.contains("start it with TRESTLE_JAVA_OPTS=-Xmx"), output);
 
         Child again = start("256m", "n1", "1", "serve");
         List<String> join = new ArrayList<>(List.of("2", "join"));
-        for (int i = 0; i < FullNode.ATTEMPTS; i++) {
+        for (int i = 0; i < FullStateProcess.ATTEMPTS; i++) {
             join.add(again.line("token"));
         }
         assertEquals(rows, again.line("rows"));

@@ -21,12 +21,12 @@ import org.trestle.cluster.transport.TlsCredential;
 /** New nodes that share a node list and a certificate form one cluster, never two. */
 final class GatheringTest {
     private static final List<NodeAddress> ALL =
-            Stream.of(1, 2, 3).map(Grounds::address).toList();
+            Stream.of(1, 2, 3).map(LoopbackCluster::address).toList();
 
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private final NodeIdentity shared =
             NodeIdentity.create(new NodeId("0000000000000001"), ClusterCa.create(Instant.now()), Instant.now());
 
@@ -42,13 +42,13 @@ final class GatheringTest {
         String pem = Base64.getMimeEncoder(64, new byte[] {'\n'})
                 .encodeToString(shared.certificate().getEncoded());
         if (!node.status().clustered()) {
-            Grounds.await(node.trust("-----BEGIN CERTIFICATE-----\n" + pem + "\n-----END CERTIFICATE-----\n"));
+            LoopbackCluster.await(node.trust("-----BEGIN CERTIFICATE-----\n" + pem + "\n-----END CERTIFICATE-----\n"));
         }
         return node;
     }
 
     private static String refusal(ClusterNode node, List<NodeAddress> nodes) {
-        Exception refusal = Grounds.failure(node.form(nodes, words -> {}));
+        Exception refusal = LoopbackCluster.failure(node.form(nodes, words -> {}));
         assertFalse(node.status().clustered(), "it waits");
         return String.valueOf(refusal.getMessage());
     }
@@ -62,19 +62,19 @@ final class GatheringTest {
         assertTrue(refusal(two, ALL).contains("must create the cluster"));
         assertTrue(refusal(two, ALL.subList(0, 1)).contains("which is none of"));
         for (ClusterNode node : List.of(one, two, three, one)) {
-            Grounds.await(node.form(ALL, words -> {}));
+            LoopbackCluster.await(node.form(ALL, words -> {}));
         }
         grounds.agree(one, two, three);
-        Grounds.put(one, "users", "alice");
+        LoopbackCluster.put(one, "users", "alice");
 
-        Grounds.await(one.close());
-        Grounds.await(three.close());
+        LoopbackCluster.await(one.close());
+        LoopbackCluster.await(three.close());
         ClusterNode empty = open("n1-empty", 1);
         assertFalse(refusal(empty, ALL).isEmpty(), "node 2 has no quorum and lets nobody in");
         ClusterNode again = open("n3", 3);
         grounds.until(() -> two.serving() ? "" : two.status().toString());
-        Grounds.await(empty.form(ALL, words -> {}));
+        LoopbackCluster.await(empty.form(ALL, words -> {}));
         grounds.agree(empty, two, again);
-        assertEquals("alice", Grounds.text(empty, "users", "alice"));
+        assertEquals("alice", LoopbackCluster.text(empty, "users", "alice"));
     }
 }

@@ -29,24 +29,25 @@ final class HaltingNode {
                 Runtime.getRuntime().halt(HALTED);
             }
         };
-        Grounds grounds = new Grounds();
+        LoopbackCluster grounds = new LoopbackCluster();
         int number = Integer.parseInt(args[1]);
         ClusterNode node = grounds.open(grounds.settings(Path.of(args[0]), number), halt);
         switch (args[3]) {
             case "join" ->
-                Grounds.await(node.join(Grounds.address(Integer.parseInt(args[4])), args[5], true, words -> {}));
+                LoopbackCluster.await(
+                        node.join(LoopbackCluster.address(Integer.parseInt(args[4])), args[5], true, words -> {}));
             case "leave" -> {
                 grounds.until(() -> node.serving() ? "" : node.status().toString());
-                Grounds.await(node.leave(true, words -> {}));
+                LoopbackCluster.await(node.evacuate(true, words -> {}));
             }
             case "remove" -> {
                 NodeId dead = new NodeId(args[4]);
                 grounds.sees(node, dead, false);
-                Grounds.await(node.remove(dead, false, words -> {}));
+                LoopbackCluster.await(node.remove(dead, false, words -> {}));
             }
             default -> throw new IllegalArgumentException(args[3]);
         }
-        Grounds.await(node.close());
+        LoopbackCluster.await(node.close());
         Runtime.getRuntime().halt(0);
     }
 
@@ -58,7 +59,7 @@ final class HaltingNode {
                 "-XX:TieredStopAtLevel=1",
                 "--add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED",
                 "--add-opens=java.base/java.util=ALL-UNNAMED",
-                "-Dtrestle.test.network=" + Grounds.NETWORK,
+                "-Dtrestle.test.network=" + LoopbackCluster.NETWORK,
                 "-cp",
                 ClassPath.ofTests(),
                 HaltingNode.class.getName()));

@@ -25,7 +25,7 @@ final class InvitationTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
 
@@ -33,7 +33,7 @@ final class InvitationTest {
     void start() throws Exception {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
         two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        Grounds.await(one.initialize(words -> {}));
+        LoopbackCluster.await(one.initialize(words -> {}));
     }
 
     @AfterEach
@@ -43,7 +43,7 @@ final class InvitationTest {
 
     private String refusal(ClusterNode node, NodeAddress member, String token) throws Exception {
         NodeId before = node.self();
-        Exception refusal = Grounds.failure(node.join(member, token, true, words -> {}));
+        Exception refusal = LoopbackCluster.failure(node.join(member, token, true, words -> {}));
         assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
         assertEquals(before, node.self());
         assertTrue(node.serving());
@@ -51,75 +51,77 @@ final class InvitationTest {
     }
 
     @Test
-    void expiredUsedMistypedAndForeignTokensAreRefusedInWords() throws Exception {
-        String expired = Grounds.await(one.invite(Duration.ofMillis(1))).token();
+    void expiredUsedMistypedAndForeignTokensAreRefusedWithAReason() throws Exception {
+        String expired = LoopbackCluster.await(one.invite(Duration.ofMillis(1))).token();
         String mistyped = expired.substring(0, 20) + (expired.charAt(20) == 'a' ? 'b' : 'a') + expired.substring(21);
-        assertTrue(refusal(two, Grounds.address(1), expired).contains("expired at"));
-        assertTrue(refusal(two, Grounds.address(1), mistyped).contains("damaged"));
-        assertTrue(refusal(two, Grounds.address(1), " ").contains("needs a token, or a trust bundle"));
-        String used = Grounds.invitation(one);
-        Grounds.await(two.join(Grounds.address(1), used, true, words -> {}));
+        assertTrue(refusal(two, LoopbackCluster.address(1), expired).contains("expired at"));
+        assertTrue(refusal(two, LoopbackCluster.address(1), mistyped).contains("damaged"));
+        assertTrue(refusal(two, LoopbackCluster.address(1), " ").contains("needs a token, or a trust bundle"));
+        String used = LoopbackCluster.invitation(one);
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), used, true, words -> {}));
         ClusterNode three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        String words = refusal(three, Grounds.address(1), used);
+        String words = refusal(three, LoopbackCluster.address(1), used);
         assertTrue(words.contains("was used by node " + two.self()), words);
 
         ClusterNode other = grounds.open(grounds.settings(data.resolve("n4"), 4));
-        Grounds.await(other.initialize(progress -> {}));
-        String foreign = refusal(three, Grounds.address(1), Grounds.invitation(other));
+        LoopbackCluster.await(other.initialize(progress -> {}));
+        String foreign = refusal(three, LoopbackCluster.address(1), LoopbackCluster.invitation(other));
         assertTrue(foreign.contains("a different cluster"), foreign);
-        String nobody = refusal(three, Grounds.address(99), Grounds.invitation(one));
+        String nobody = refusal(three, LoopbackCluster.address(99), LoopbackCluster.invitation(one));
         assertTrue(nobody.contains("connection refused"), nobody);
         grounds.agree(one, two);
     }
 
     @Test
-    void joiningTwiceIsJoiningOnce() throws Exception {
-        String token = Grounds.invitation(one);
-        Grounds.await(two.join(Grounds.address(1), token, true, words -> {}));
+    void joiningIsIdempotent() throws Exception {
+        String token = LoopbackCluster.invitation(one);
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, words -> {}));
         NodeId member = two.self();
-        assertEquals(null, Grounds.failure(two.join(Grounds.address(1), token, true, words -> {})));
+        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, words -> {})));
         assertEquals(member, two.self());
         grounds.agree(one, two);
-        Exception own = Grounds.failure(one.join(Grounds.address(2), Grounds.invitation(two), true, words -> {}));
+        Exception own = LoopbackCluster.failure(
+                one.join(LoopbackCluster.address(2), LoopbackCluster.invitation(two), true, words -> {}));
         assertEquals(null, own);
         grounds.agree(one, two);
     }
 
     @Test
     void aNodeIsNotInvitedToItself() throws Exception {
-        assertTrue(refusal(one, Grounds.address(1), Grounds.invitation(one)).contains("this node's own cluster"));
+        assertTrue(refusal(one, LoopbackCluster.address(1), LoopbackCluster.invitation(one))
+                .contains("this node's own cluster"));
     }
 
     @Test
-    void whatOnlyTheNewcomerHasIsNotDroppedUnsaid() throws Exception {
-        Grounds.put(two, "users", "dave");
-        Grounds.put(two, "users", "erin");
-        Grounds.put(one, "users", "erin");
+    void dataOfAJoiningNodeIsNotDroppedSilently() throws Exception {
+        LoopbackCluster.put(two, "users", "dave");
+        LoopbackCluster.put(two, "users", "erin");
+        LoopbackCluster.put(one, "users", "erin");
         NodeId before = two.self();
-        String token = Grounds.invitation(one);
-        Exception refusal = Grounds.failure(two.join(Grounds.address(1), token, false, words -> {}));
+        String token = LoopbackCluster.invitation(one);
+        Exception refusal = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, false, words -> {}));
         assertTrue(refusal.getMessage().contains("1 of users (dave)"), refusal.getMessage());
         assertEquals(before, two.self());
-        assertEquals("dave", Grounds.text(two, "users", "dave"));
-        Grounds.await(two.join(Grounds.address(1), token, true, words -> {}));
-        assertEquals("(none)", Grounds.text(two, "users", "dave"));
-        assertEquals("erin", Grounds.text(two, "users", "erin"));
+        assertEquals("dave", LoopbackCluster.text(two, "users", "dave"));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, words -> {}));
+        assertEquals("(none)", LoopbackCluster.text(two, "users", "dave"));
+        assertEquals("erin", LoopbackCluster.text(two, "users", "erin"));
     }
 
     @Test
     void holdersOfTheCertificatesOfATrustBundleJoinWithoutAToken() throws Exception {
         String bundle = certificate(1) + certificate(2);
-        Grounds.await(one.trust(bundle));
-        Grounds.await(two.trust(certificate(1)));
-        assertTrue(refusal(two, Grounds.address(1), "").contains("none of this node's certificates"));
-        Grounds.await(two.trust(bundle));
-        Grounds.await(two.join(Grounds.address(1), "", true, words -> {}));
+        LoopbackCluster.await(one.trust(bundle));
+        LoopbackCluster.await(two.trust(certificate(1)));
+        assertTrue(refusal(two, LoopbackCluster.address(1), "").contains("none of this node's certificates"));
+        LoopbackCluster.await(two.trust(bundle));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, words -> {}));
         grounds.agree(one, two);
-        assertEquals(null, Grounds.failure(two.join(Grounds.address(1), "", true, words -> {})));
+        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), "", true, words -> {})));
 
         ClusterNode three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        Grounds.await(three.trust(bundle + certificate(3)));
-        String words = refusal(three, Grounds.address(1), "");
+        LoopbackCluster.await(three.trust(bundle + certificate(3)));
+        String words = refusal(three, LoopbackCluster.address(1), "");
         assertTrue(words.contains("bundle"), words);
         grounds.agree(one, two);
     }
@@ -131,9 +133,9 @@ final class InvitationTest {
         one.services(() -> ofOne);
         two.services(() -> ofTwo);
         String bundle = pem(ofOne) + pem(ofTwo);
-        Grounds.await(one.trust(bundle));
-        Grounds.await(two.trust(bundle));
-        Grounds.await(two.join(Grounds.address(1), "", true, words -> {}));
+        LoopbackCluster.await(one.trust(bundle));
+        LoopbackCluster.await(two.trust(bundle));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, words -> {}));
         grounds.agree(one, two);
     }
 
@@ -157,7 +159,7 @@ final class InvitationTest {
     @Test
     void onlyAClusterInvites() throws Exception {
         MembershipException refusal = (MembershipException)
-                org.junit.jupiter.api.Assertions.assertThrows(Exception.class, () -> Grounds.invitation(two));
+                org.junit.jupiter.api.Assertions.assertThrows(Exception.class, () -> LoopbackCluster.invitation(two));
         assertTrue(refusal.getMessage().contains("xmpp cluster initialize"), refusal.getMessage());
     }
 }

@@ -21,14 +21,14 @@ final class KillIT {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
 
     @BeforeEach
     void start() throws Exception {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        Grounds.await(one.initialize(words -> {}));
-        Grounds.put(one, "users", "alice");
+        LoopbackCluster.await(one.initialize(words -> {}));
+        LoopbackCluster.put(one, "users", "alice");
     }
 
     @AfterEach
@@ -41,20 +41,20 @@ final class KillIT {
         int halts = 0;
         while (true) {
             Path place = data.resolve("joiner" + halts);
-            String token = Grounds.invitation(one);
+            String token = LoopbackCluster.invitation(one);
             boolean halted = HaltingNode.halts(place.toString(), "2", Integer.toString(halts), "join", "1", token);
             ClusterNode node = grounds.open(grounds.settings(place, 2));
             int step = halts;
             assertEquals(
                     null,
-                    Grounds.failure(node.join(Grounds.address(1), token, true, words -> {})),
+                    LoopbackCluster.failure(node.join(LoopbackCluster.address(1), token, true, words -> {})),
                     () -> "halted before step " + step);
             grounds.agree(one, node);
-            assertEquals("alice", Grounds.text(node, "users", "alice"));
+            assertEquals("alice", LoopbackCluster.text(node, "users", "alice"));
             assertTrue(Files.notExists(place.resolve("cluster.old")));
-            Grounds.await(node.leave(true, words -> {}));
+            LoopbackCluster.await(node.evacuate(true, words -> {}));
             grounds.agree(one);
-            Grounds.await(node.close());
+            LoopbackCluster.await(node.close());
             if (!halted) {
                 break;
             }
@@ -70,16 +70,19 @@ final class KillIT {
             Path place = data.resolve("leaver" + halts);
             ClusterSettings settings = grounds.settings(place, 2);
             ClusterNode node = grounds.open(settings);
-            Grounds.join(node, one, true);
-            Grounds.await(node.close());
+            LoopbackCluster.join(node, one, true);
+            LoopbackCluster.await(node.close());
             boolean halted = HaltingNode.halts(place.toString(), "2", Integer.toString(halts), "leave");
             ClusterNode again = grounds.open(settings);
             int step = halts;
-            assertEquals(null, Grounds.failure(again.leave(true, words -> {})), () -> "halted before step " + step);
+            assertEquals(
+                    null,
+                    LoopbackCluster.failure(again.evacuate(true, words -> {})),
+                    () -> "halted before step " + step);
             grounds.agree(one);
             grounds.agree(again);
-            assertEquals("alice", Grounds.text(again, "users", "alice"));
-            Grounds.await(again.close());
+            assertEquals("alice", LoopbackCluster.text(again, "users", "alice"));
+            LoopbackCluster.await(again.close());
             if (!halted) {
                 break;
             }
@@ -93,23 +96,26 @@ final class KillIT {
         Path place = data.resolve("remover");
         ClusterSettings settings = grounds.settings(place, 2);
         ClusterNode two = grounds.open(settings);
-        Grounds.join(two, one, true);
+        LoopbackCluster.join(two, one, true);
         int halts = 0;
         while (true) {
             ClusterNode dead = grounds.open(grounds.settings(data.resolve("dead" + halts), 3));
-            Grounds.join(dead, one, false);
+            LoopbackCluster.join(dead, one, false);
             NodeId id = dead.self();
-            Grounds.await(dead.close());
-            Grounds.await(two.close());
+            LoopbackCluster.await(dead.close());
+            LoopbackCluster.await(two.close());
             boolean halted = HaltingNode.halts(place.toString(), "2", Integer.toString(halts), "remove", id.toString());
             two = grounds.open(settings);
             int step = halts;
             if (halted) {
                 grounds.sees(two, id, false);
             }
-            assertEquals(null, Grounds.failure(two.remove(id, false, words -> {})), () -> "halted before step " + step);
+            assertEquals(
+                    null,
+                    LoopbackCluster.failure(two.remove(id, false, words -> {})),
+                    () -> "halted before step " + step);
             grounds.agree(one, two);
-            assertEquals("alice", Grounds.text(two, "users", "alice"));
+            assertEquals("alice", LoopbackCluster.text(two, "users", "alice"));
             if (!halted) {
                 break;
             }

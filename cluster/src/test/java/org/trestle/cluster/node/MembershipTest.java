@@ -18,7 +18,7 @@ final class MembershipTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
 
     @AfterEach
     void stop() {
@@ -32,36 +32,37 @@ final class MembershipTest {
     @Test
     void threeNodesFormAClusterOneLeavesAndItsDataStays() throws Exception {
         ClusterNode one = node(1);
-        Grounds.await(one.initialize(words -> {}));
+        LoopbackCluster.await(one.initialize(words -> {}));
         ClusterNode two = node(2);
         NodeId alone = two.self();
-        Grounds.put(two, "users", "bob");
+        LoopbackCluster.put(two, "users", "bob");
         MembershipException refusal = assertThrows(
                 MembershipException.class,
-                () -> Grounds.await(two.join(Grounds.address(1), Grounds.invitation(one), false, words -> {})));
+                () -> LoopbackCluster.await(
+                        two.join(LoopbackCluster.address(1), LoopbackCluster.invitation(one), false, words -> {})));
         assertTrue(refusal.getMessage().contains("1 of users (bob)"), refusal.getMessage());
         assertEquals(alone, two.self());
         assertTrue(two.serving());
-        two.questions().answer("echo", asked -> CompletableFuture.completedFuture(asked.clone()));
-        Grounds.join(two, one, true);
+        two.rpc().register("echo", asked -> CompletableFuture.completedFuture(asked.clone()));
+        LoopbackCluster.join(two, one, true);
         assertNotEquals(alone, two.self());
         ClusterNode three = node(3);
-        Grounds.join(three, two, false);
+        LoopbackCluster.join(three, two, false);
         grounds.agree(one, two, three);
         byte[] question = {1, 2, 3};
-        assertArrayEquals(question, Grounds.await(three.questions().ask(two.self(), "echo", question)));
+        assertArrayEquals(question, LoopbackCluster.await(three.rpc().call(two.self(), "echo", question)));
         Exception unknown = assertThrows(
-                Exception.class, () -> Grounds.await(two.questions().ask(three.self(), "echo", question)));
+                Exception.class, () -> LoopbackCluster.await(two.rpc().call(three.self(), "echo", question)));
         assertTrue(String.valueOf(unknown.getMessage()).contains("does not answer"), unknown.toString());
-        Grounds.put(three, "users", "alice");
-        Grounds.await(two.tables().barrier());
+        LoopbackCluster.put(three, "users", "alice");
+        LoopbackCluster.await(two.tables().barrier());
         assertEquals(1, two.tables().rows("users").size());
 
-        Grounds.await(three.leave(true, words -> {}));
+        LoopbackCluster.await(three.evacuate(true, words -> {}));
         grounds.agree(one, two);
         grounds.agree(three);
         assertEquals(1, three.tables().rows("users").size());
-        Grounds.join(three, one, false);
+        LoopbackCluster.join(three, one, false);
         grounds.agree(one, two, three);
     }
 }

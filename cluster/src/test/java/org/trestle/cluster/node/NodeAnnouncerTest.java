@@ -31,7 +31,7 @@ final class NodeAnnouncerTest {
         return new NodeAnnouncer(
                 node.nodes(),
                 node.tables(),
-                () -> node.state().bears(LocalNode.SELF, 1 << 30),
+                () -> node.state().memberRowsChange(LocalNode.SELF, 1 << 30),
                 () -> level,
                 node.state().members().get(0));
     }

@@ -22,13 +22,13 @@ final class RemovingTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
 
     @BeforeEach
     void start() throws Exception {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        Grounds.await(one.initialize(words -> {}));
+        LoopbackCluster.await(one.initialize(words -> {}));
     }
 
     @AfterEach
@@ -37,11 +37,11 @@ final class RemovingTest {
     }
 
     /** Aborts the procedure once, before its n-th step. */
-    private static final class Ending implements CrashPoint {
+    private static final class AbortAtStep implements CrashPoint {
         private int left;
         private final List<String> passed = new ArrayList<>();
 
-        Ending(int steps) {
+        AbortAtStep(int steps) {
             left = steps;
         }
 
@@ -66,30 +66,30 @@ final class RemovingTest {
     @Test
     void removing() throws Exception {
         ClusterNode two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        Grounds.join(two, one, true);
+        LoopbackCluster.join(two, one, true);
         List<String> ends = new ArrayList<>();
         for (int step = 0; ; step++) {
             ClusterNode dead = grounds.open(grounds.settings(data.resolve("dead" + step), 3));
-            Grounds.join(dead, one, false);
+            LoopbackCluster.join(dead, one, false);
             NodeId id = dead.self();
-            Grounds.await(dead.close());
-            Grounds.await(one.close());
-            Ending ending = new Ending(step);
+            LoopbackCluster.await(dead.close());
+            LoopbackCluster.await(one.close());
+            AbortAtStep ending = new AbortAtStep(step);
             one = grounds.open(grounds.settings(data.resolve("n1"), 1), ending);
             grounds.sees(one, id, false);
-            Exception failure = Grounds.failure(one.remove(id, false, words -> {}));
+            Exception failure = LoopbackCluster.failure(one.remove(id, false, words -> {}));
             if (!ending.happened()) {
                 assertEquals(null, failure);
                 grounds.agree(one, two);
                 break;
             }
             ends.add(ending.passed.get(ending.passed.size() - 1));
-            Grounds.await(one.close());
+            LoopbackCluster.await(one.close());
             one = grounds.open(grounds.settings(data.resolve("n1"), 1));
             grounds.sees(one, id, false);
-            assertEquals(null, Grounds.failure(one.remove(id, false, words -> {})), ending::toString);
-            assertEquals(null, Grounds.failure(one.remove(id, false, words -> {})), "a second time");
-            assertEquals(id, one.former().get(0).id());
+            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, words -> {})), ending::toString);
+            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, words -> {})), "a second time");
+            assertEquals(id, one.removedNodes().get(0).id());
             grounds.agree(one, two);
             ClusterNode ghost = grounds.open(grounds.settings(data.resolve("dead" + step), 3));
             grounds.until(() -> ghost.status().notice() == null ? ghost.status().toString() : "");
@@ -98,11 +98,11 @@ final class RemovingTest {
                     ghost.status().notice());
             assertTrue(!ghost.serving());
             grounds.agree(one, two);
-            Grounds.await(ghost.close());
+            LoopbackCluster.await(ghost.close());
         }
         assertEquals(3, ends.size(), ends::toString);
-        MembershipException unknown =
-                (MembershipException) Grounds.failure(one.remove(new NodeId("00000000000000ff"), false, words -> {}));
+        MembershipException unknown = (MembershipException)
+                LoopbackCluster.failure(one.remove(new NodeId("00000000000000ff"), false, words -> {}));
         assertTrue(unknown.getMessage().startsWith("no such node"), unknown.getMessage());
     }
 }

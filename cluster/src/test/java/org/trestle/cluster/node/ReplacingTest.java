@@ -21,7 +21,7 @@ final class ReplacingTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private ClusterNode three;
@@ -31,9 +31,9 @@ final class ReplacingTest {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
         two = grounds.open(grounds.settings(data.resolve("n2"), 2));
         three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        Grounds.await(one.initialize(words -> {}));
-        Grounds.join(two, one, true);
-        Grounds.join(three, one, false);
+        LoopbackCluster.await(one.initialize(words -> {}));
+        LoopbackCluster.join(two, one, true);
+        LoopbackCluster.join(three, one, false);
         grounds.agree(one, two, three);
     }
 
@@ -46,10 +46,10 @@ final class ReplacingTest {
     void aNodeThatLostItsDiskJoinsAtTheSameAddressAndTakesThePlaceOfTheDeadEntry() throws Exception {
         for (int round = 0; round < 3; round++) {
             NodeId dead = three.self();
-            Grounds.await(three.close());
+            LoopbackCluster.await(three.close());
             three = grounds.open(grounds.settings(data.resolve("empty" + round), 3));
             assertNotEquals(dead, three.self());
-            Grounds.join(three, two, false);
+            LoopbackCluster.join(three, two, false);
             grounds.agree(one, two, three);
             assertNotEquals(dead, three.self());
         }
@@ -57,13 +57,13 @@ final class ReplacingTest {
 
     @Test
     void theAddressOfALivingMemberIsNotGivenToAnother() throws Exception {
-        String token = Grounds.invitation(one);
+        String token = LoopbackCluster.invitation(one);
         ClusterSettings place = grounds.settings(data.resolve("n4"), 4);
         ClusterSettings false3 = new ClusterSettings(
                 place.data(),
                 "impostor",
                 place.bind(),
-                Grounds.address(3),
+                LoopbackCluster.address(3),
                 place.client(),
                 place.tuning(),
                 place.lease());
@@ -71,7 +71,7 @@ final class ReplacingTest {
         NodeId before = impostor.self();
         Exception refusal;
         do { // retry while the cluster has no leader
-            refusal = Grounds.failure(impostor.join(Grounds.address(1), token, false, words -> {}));
+            refusal = LoopbackCluster.failure(impostor.join(LoopbackCluster.address(1), token, false, words -> {}));
             assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
         } while (refusal.getMessage().contains("currently has no leader"));
         assertTrue(refusal.getMessage().contains("belongs to node n3"), refusal.getMessage());
@@ -83,14 +83,14 @@ final class ReplacingTest {
     @Test
     void aNodeThatMovedIsFoundAtItsNewAddressOnly() throws Exception {
         NodeId id = three.self();
-        Grounds.await(three.close());
+        LoopbackCluster.await(three.close());
         ClusterSettings old = grounds.settings(data.resolve("n3"), 3);
-        String host = Grounds.address(33).host();
+        String host = LoopbackCluster.address(33).host();
         three = grounds.open(new ClusterSettings(
                 old.data(),
                 "n3-moved",
-                new InetSocketAddress(host, Grounds.PORT),
-                new NodeAddress(host, Grounds.PORT),
+                new InetSocketAddress(host, LoopbackCluster.PORT),
+                new NodeAddress(host, LoopbackCluster.PORT),
                 new NodeAddress(host, 5222),
                 old.tuning(),
                 old.lease()));
@@ -107,31 +107,33 @@ final class ReplacingTest {
     @Test
     void aLivingNodeIsRemovedByForceOnlyNoticesItAndComesBack() throws Exception {
         NodeId id = three.self();
-        Exception refusal = Grounds.failure(one.remove(id, false, words -> {}));
+        Exception refusal = LoopbackCluster.failure(one.remove(id, false, words -> {}));
         assertTrue(refusal.getMessage().contains("is up"), refusal.getMessage());
-        Grounds.await(one.remove(id, true, words -> {}));
+        LoopbackCluster.await(one.remove(id, true, words -> {}));
         grounds.agree(one, two);
         grounds.until(() -> three.status().notice() == null ? three.status().toString() : "");
         assertTrue(
                 three.status().notice().contains("was removed"), three.status().notice());
         assertFalse(three.serving());
         assertEquals(
-                null, Grounds.failure(three.join(Grounds.address(2), Grounds.invitation(two), false, words -> {})));
+                null,
+                LoopbackCluster.failure(
+                        three.join(LoopbackCluster.address(2), LoopbackCluster.invitation(two), false, words -> {})));
         assertNotEquals(id, three.self());
         grounds.agree(one, two, three);
     }
 
     @Test
-    void everybodyStartsAgainAndAgrees() throws Exception {
-        Grounds.put(one, "users", "carol");
-        Grounds.await(one.close());
-        Grounds.await(two.close());
-        Grounds.await(three.close());
+    void allNodesRestartAndAgree() throws Exception {
+        LoopbackCluster.put(one, "users", "carol");
+        LoopbackCluster.await(one.close());
+        LoopbackCluster.await(two.close());
+        LoopbackCluster.await(three.close());
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
         assertFalse(one.serving());
         two = grounds.open(grounds.settings(data.resolve("n2"), 2));
         three = grounds.open(grounds.settings(data.resolve("n3"), 3));
         grounds.agree(one, two, three);
-        assertEquals("carol", Grounds.text(three, "users", "carol"));
+        assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
     }
 }

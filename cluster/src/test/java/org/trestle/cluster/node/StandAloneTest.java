@@ -22,7 +22,7 @@ final class StandAloneTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
 
     @AfterEach
     void stop() {
@@ -47,13 +47,13 @@ final class StandAloneTest {
         assertFalse(status.clustered());
         assertEquals(1, status.peers().size());
         byte[] value = "keys".getBytes(StandardCharsets.UTF_8);
-        Grounds.await(
+        LoopbackCluster.await(
                 node.tables().commit(Change.of().put("users", "alice", value).build()));
-        Grounds.await(node.initialize(words -> {}));
-        Grounds.await(node.initialize(words -> {}));
+        LoopbackCluster.await(node.initialize(words -> {}));
+        LoopbackCluster.await(node.initialize(words -> {}));
         assertTrue(node.status().clustered());
-        assertNotNull(Grounds.await(node.invite(Duration.ofMinutes(5))).token());
-        Grounds.await(node.close());
+        assertNotNull(LoopbackCluster.await(node.invite(Duration.ofMinutes(5))).token());
+        LoopbackCluster.await(node.close());
 
         ClusterNode again = grounds.open(grounds.settings(data, 1));
         assertEquals(id, again.self());

@@ -19,7 +19,7 @@ final class StrandedIT {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private NodeId alone;
@@ -28,7 +28,7 @@ final class StrandedIT {
     @BeforeEach
     void start() throws Exception {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        Grounds.await(one.initialize(words -> {}));
+        LoopbackCluster.await(one.initialize(words -> {}));
         AtomicBoolean once = new AtomicBoolean(true);
         CrashPoint memberDies = step -> {
             if (step.equals("join: vote") && once.getAndSet(false)) {
@@ -36,11 +36,11 @@ final class StrandedIT {
             }
         };
         two = grounds.open(grounds.settings(data.resolve("n2"), 2), memberDies);
-        Grounds.put(one, "users", "alice");
-        Grounds.put(two, "users", "alice");
+        LoopbackCluster.put(one, "users", "alice");
+        LoopbackCluster.put(two, "users", "alice");
         alone = two.self();
-        token = Grounds.invitation(one);
-        Exception failure = Grounds.failure(two.join(Grounds.address(1), token, true, words -> {}));
+        token = LoopbackCluster.invitation(one);
+        Exception failure = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, words -> {}));
         assertNotNull(failure);
         assertTrue(failure.getMessage().contains("no member confirmed"), failure.getMessage());
         assertFalse(two.serving());
@@ -53,17 +53,17 @@ final class StrandedIT {
     }
 
     @Test
-    void goesBackToWhatItWasWhenItIsToldToGiveUp() throws Exception {
-        Exception refusal = Grounds.failure(two.leave(false, words -> {}));
+    void rollsBackWhenTheJoinIsAbandoned() throws Exception {
+        Exception refusal = LoopbackCluster.failure(two.evacuate(false, words -> {}));
         assertNotNull(refusal);
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
         grounds.until(() -> one.serving() ? "" : one.status().toString());
-        assertEquals(null, Grounds.failure(two.leave(false, words -> {})));
+        assertEquals(null, LoopbackCluster.failure(two.evacuate(false, words -> {})));
         assertEquals(alone, two.self());
         grounds.agree(two);
         grounds.agree(one);
-        assertEquals("alice", Grounds.text(two, "users", "alice"));
-        Grounds.join(two, one, true);
+        assertEquals("alice", LoopbackCluster.text(two, "users", "alice"));
+        LoopbackCluster.join(two, one, true);
         grounds.agree(one, two);
     }
 }

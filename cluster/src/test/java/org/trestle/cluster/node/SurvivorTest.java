@@ -18,7 +18,7 @@ final class SurvivorTest {
     @TempDir
     Path data;
 
-    private final Grounds grounds = new Grounds();
+    private final LoopbackCluster grounds = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private ClusterNode three;
@@ -28,12 +28,12 @@ final class SurvivorTest {
         one = grounds.open(grounds.settings(data.resolve("n1"), 1));
         two = grounds.open(grounds.settings(data.resolve("n2"), 2));
         three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        Grounds.await(one.initialize(words -> {}));
-        Grounds.join(two, one, true);
-        Grounds.join(three, one, false);
+        LoopbackCluster.await(one.initialize(words -> {}));
+        LoopbackCluster.join(two, one, true);
+        LoopbackCluster.join(three, one, false);
         grounds.agree(one, two, three);
-        Grounds.put(one, "users", "carol");
-        Grounds.await(one.tables().everywhere());
+        LoopbackCluster.put(one, "users", "carol");
+        LoopbackCluster.await(one.tables().awaitAppliedEverywhere());
     }
 
     @AfterEach
@@ -43,33 +43,33 @@ final class SurvivorTest {
 
     @Test
     void theLastOfThreeBringsAllBackAfterARestart() throws Exception {
-        Grounds.await(one.close());
-        Grounds.await(two.close());
-        Grounds.await(three.close());
+        LoopbackCluster.await(one.close());
+        LoopbackCluster.await(two.close());
+        LoopbackCluster.await(three.close());
         three = grounds.open(grounds.settings(data.resolve("n3"), 3));
         assertNull(three.tables().get("users", "carol"), "without a quorum nothing is known yet");
         AtomicInteger silenced = new AtomicInteger();
-        Exception refusal = Grounds.failure(three.leave(false, () -> silence(silenced), words -> {}));
+        Exception refusal = LoopbackCluster.failure(three.evacuate(false, () -> silence(silenced), words -> {}));
         assertTrue(
                 refusal.getMessage().contains("permanently lost, repeat the command with --force"),
                 refusal.getMessage());
         assertEquals(0, silenced.get(), "a refusal changes nothing");
-        assertNull(Grounds.failure(three.leave(true, () -> silence(silenced), words -> {})));
+        assertNull(LoopbackCluster.failure(three.evacuate(true, () -> silence(silenced), words -> {})));
         assertEquals(1, silenced.get());
         assertTrue(three.serving());
         assertFalse(three.status().clustered());
-        assertEquals("carol", Grounds.text(three, "users", "carol"));
+        assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
     }
 
     @Test
     void aRemovedNodeKeepsWhatItHadWhenItIsToRunAlone() throws Exception {
-        Grounds.await(three.close());
+        LoopbackCluster.await(three.close());
         grounds.sees(one, three.self(), false);
-        Grounds.await(one.remove(three.self(), false, words -> {}));
+        LoopbackCluster.await(one.remove(three.self(), false, words -> {}));
         three = grounds.open(grounds.settings(data.resolve("n3"), 3));
         grounds.until(() -> three.status().notice() == null ? three.status().toString() : "");
-        assertNull(Grounds.failure(three.leave(false, words -> {})));
-        assertEquals("carol", Grounds.text(three, "users", "carol"));
+        assertNull(LoopbackCluster.failure(three.evacuate(false, words -> {})));
+        assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
         grounds.agree(one, two);
     }
 

@@ -21,7 +21,7 @@ final class ClusterCaTest {
     private static final NodeId NODE = new NodeId("00000000000000aa");
 
     @Test
-    void issuesCertificatesThatNameTheNodeAndServeBothEnds() throws Exception {
+    void issuesClientAndServerCertificatesThatNameTheNode() throws Exception {
         ClusterCa ca = ClusterCa.create(NOW);
         X509Certificate certificate = ca.issue(NODE, NodeKey.create(NODE).publicKey(), NOW);
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class InviteTokenTest {
     private static final Instant NOW = Instant.parse("2026-11-21T12:00:00Z");
     private static final Instant LATER = NOW.plusSeconds(3600);
-    private static final byte[] QUESTION = "let me in".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] REQUEST = "let me in".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] SERVER = {1, 2, 3};
     private final InviteToken token = InviteToken.create("0f".repeat(32), new SecureRandom());
 
@@ -27,12 +27,12 @@ final class InviteTokenTest {
         assertTrue(text.matches("trestle-[a-z2-7]{95}"), "the shape of a token");
         InviteToken again = InviteToken.parse("  " + text.toUpperCase(Locale.ROOT) + "\n");
         assertEquals(token.id(), again.id());
-        assertEquals("0f".repeat(32), again.authority());
-        assertArrayEquals(token.proof(QUESTION, SERVER), again.proof(QUESTION, SERVER));
+        assertEquals("0f".repeat(32), again.caFingerprint());
+        assertArrayEquals(token.proof(REQUEST, SERVER), again.proof(REQUEST, SERVER));
     }
 
     @Test
-    void seesEveryWrongCharacter() {
+    void detectsEveryWrongCharacter() {
         String text = token.encode();
         for (int at = InviteToken.PREFIX.length(); at < text.length(); at++) {
             for (char wrong : new char[] {'a', 'q', '7', '0', '-', ' '}) {
@@ -47,7 +47,7 @@ final class InviteTokenTest {
     }
 
     @Test
-    void seesACutOrLengthenedToken() {
+    void detectsATruncatedOrExtendedToken() {
         String text = token.encode();
         for (int length = InviteToken.PREFIX.length(); length < text.length(); length++) {
             assertTrue(refusal(text.substring(0, length)).startsWith("the token is damaged: "));
@@ -69,17 +69,17 @@ final class InviteTokenTest {
     }
 
     @Test
-    void provesItsHolderForOneQuestionOnOneConnectionUntilItExpires() {
+    void proofIsValidForOneRequestAndConnectionUntilExpiry() {
         StoredInvite stored = token.stored(LATER);
-        byte[] proof = token.proof(QUESTION, SERVER);
-        assertTrue(stored.accepts(proof, QUESTION, SERVER, NOW));
-        assertFalse(stored.accepts(proof, QUESTION, SERVER, LATER), "expired");
+        byte[] proof = token.proof(REQUEST, SERVER);
+        assertTrue(stored.accepts(proof, REQUEST, SERVER, NOW));
+        assertFalse(stored.accepts(proof, REQUEST, SERVER, LATER), "expired");
         assertFalse(stored.accepts(proof, "let Eve in".getBytes(StandardCharsets.US_ASCII), SERVER, NOW));
-        assertFalse(stored.accepts(proof, QUESTION, new byte[] {1, 2, 4}, NOW), "another server");
-        assertFalse(stored.accepts(proof, new byte[0], QUESTION, NOW));
-        assertFalse(stored.accepts(new byte[0], QUESTION, SERVER, NOW));
+        assertFalse(stored.accepts(proof, REQUEST, new byte[] {1, 2, 4}, NOW), "another server");
+        assertFalse(stored.accepts(proof, new byte[0], REQUEST, NOW));
+        assertFalse(stored.accepts(new byte[0], REQUEST, SERVER, NOW));
         InviteToken other = InviteToken.create("0f".repeat(32), new SecureRandom());
-        assertFalse(stored.accepts(other.proof(QUESTION, SERVER), QUESTION, SERVER, NOW));
+        assertFalse(stored.accepts(other.proof(REQUEST, SERVER), REQUEST, SERVER, NOW));
     }
 
     @Test

@@ -41,7 +41,7 @@ final class NodeIdentityTest {
     }
 
     @Test
-    void keepsItsFilesToItsOwner() throws Exception {
+    void filesAreReadableOnlyByTheirOwner() throws Exception {
         Path directory = root.resolve("cluster");
         NodeIdentity.create(NODE, ca, NOW).save(directory);
         assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)));
@@ -67,7 +67,7 @@ final class NodeIdentityTest {
     }
 
     @Test
-    void namesTheFileThatIsNotTheOthers() throws Exception {
+    void namesTheMismatchedFile() throws Exception {
         for (String file : List.of("node.id", "node.key", "node.crt", "ca.crt")) {
             Path directory = root.resolve("mixed-" + file);
             Path foreign = root.resolve("foreign-" + file);

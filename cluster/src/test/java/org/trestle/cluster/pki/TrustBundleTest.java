@@ -30,7 +30,7 @@ final class TrustBundleTest {
     }
 
     @Test
-    void refusesWhatIsNoBundle() {
+    void rejectsInvalidBundles() {
         assertTrue(refusal("").contains("no \"BEGIN CERTIFICATE\" block"));
         assertTrue(refusal("-----BEGIN CERTIFICATE-----\nMIIB").contains("PEM"));
         assertTrue(refusal(text(ClusterCa.create(NOW).encode())).contains("private key"));
@@ -40,7 +40,7 @@ final class TrustBundleTest {
     @Test
     void isBounded() {
         StringBuilder pem = new StringBuilder();
-        for (int i = 0; i <= TrustBundle.MOST; i++) {
+        for (int i = 0; i <= TrustBundle.MAX_CERTIFICATES; i++) {
             pem.append(text(ClusterCa.create(NOW).certificatePem()));
         }
         assertTrue(refusal(pem.toString()).contains("the limit is 64"));

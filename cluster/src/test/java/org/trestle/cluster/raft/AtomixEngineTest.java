@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.log.EngineConformance;
+import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.log.Nodes;
+import org.trestle.cluster.log.RecordingMachine;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.log.Tally;
 
 /** Runs the conformance tests against the Atomix engine. */
 final class AtomixEngineTest extends EngineConformance {
@@ -44,24 +44,25 @@ final class AtomixEngineTest extends EngineConformance {
 
     @Test
     void anUrgentCommandOvertakesAFullQueue() {
-        LogTuning usual = Nodes.TUNING;
+        LogTuning usual = LogCluster.TUNING;
         LogTuning small = new LogTuning(usual.election(), usual.heartbeat(), usual.request(), usual.submit(), 4096);
-        try (Nodes nodes = new Nodes(directory, this::engine, Tally::new, small)) {
-            Nodes.Node node = nodes.add().start(LogEngine.Start.BOOTSTRAP);
-            Nodes.submit(node, "first", 1);
+        try (LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, small)) {
+            LogCluster.Node node = nodes.add().start(LogEngine.Start.BOOTSTRAP);
+            LogCluster.submit(node, "first", 1);
             List<CompletableFuture<byte[]>> results = new ArrayList<>();
-            node.log().together(() -> {
+            node.log().batch(() -> {
                 for (int i = 0; i < 100; i++) {
-                    results.add(node.log().submit(Nodes.bytes("client" + i)).toCompletableFuture());
+                    results.add(
+                            node.log().submit(LogCluster.bytes("client" + i)).toCompletableFuture());
                 }
                 assertTrue(results.get(99).isCompletedExceptionally(), "the queue is full");
                 results.add(node.log()
-                        .submitUrgent(Nodes.bytes("an urgent command"))
+                        .submitUrgent(LogCluster.bytes("an urgent command"))
                         .toCompletableFuture());
             });
 
-            Nodes.get(results.get(100));
-            Nodes.get(results.get(0));
+            LogCluster.get(results.get(100));
+            LogCluster.get(results.get(0));
             assertEquals(
                     List.of("an urgent command", "client0"),
                     node.tally().words().subList(1, 3));

@@ -29,16 +29,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogCluster;
+import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogTuning;
-import org.trestle.cluster.log.Nodes;
-import org.trestle.cluster.log.Nodes.Node;
+import org.trestle.cluster.log.RecordingMachine;
 import org.trestle.cluster.log.StateMachine;
-import org.trestle.cluster.log.Tally;
 
 /** Black-box tests of the safety guards that the engine adds to Atomix. */
 final class AtomixGuardsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     Path directory = Path.of("unset");
@@ -47,60 +47,60 @@ final class AtomixGuardsTest {
         return new AtomixEngine(new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), why -> {}, null));
     }
 
-    private Nodes nodes(int kept) {
-        return new Nodes(directory, AtomixGuardsTest::engine, () -> new Tally(kept), Nodes.TUNING);
+    private LogCluster nodes(int kept) {
+        return new LogCluster(directory, AtomixGuardsTest::engine, () -> new RecordingMachine(kept), LogCluster.TUNING);
     }
 
     @Test
     void anEmptiedDiskUnderTheSameIdNeverLeadsWithoutItsEntries() {
-        try (Nodes nodes = nodes(Integer.MAX_VALUE).form(3)) {
-            Nodes.submit(nodes.get(0), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
+        try (LogCluster nodes = nodes(Integer.MAX_VALUE).form(3)) {
+            LogCluster.submit(nodes.get(0), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
             nodes.agree();
             nodes.all.stream()
                     .map(node -> ((AtomixLog) node.log()).compact())
                     .toList()
-                    .forEach(Nodes::get);
+                    .forEach(LogCluster::get);
             for (int round = 0; round < 3; round++) {
                 Node emptied = nodes.follower();
                 emptied.kill();
                 emptied.wipe();
                 emptied.start(LogEngine.Start.JOIN);
-                Nodes.get(emptied.log().join(List.of(nodes.leader().id)));
-                Nodes.submit(emptied, "round-" + round + "-", 10);
+                LogCluster.get(emptied.log().join(List.of(nodes.leader().id)));
+                LogCluster.submit(emptied, "round-" + round + "-", 10);
                 assertEquals(50_010 + 10L * round, nodes.agree());
             }
             nodes.leader().kill();
-            Nodes.submit(nodes.leader(), "end-", 1);
+            LogCluster.submit(nodes.leader(), "end-", 1);
             assertEquals(50_031, nodes.agree());
         }
     }
 
     @Test
-    void whoStandsAsideLeadsOnlyWhenNobodyElseCan() {
-        try (Nodes nodes = nodes(Integer.MAX_VALUE).form(3)) {
+    void aDrainingNodeLeadsOnlyIfNoOtherCan() {
+        try (LogCluster nodes = nodes(Integer.MAX_VALUE).form(3)) {
             Node aside = nodes.leader();
-            Nodes.get(aside.log().standAside(true));
+            LogCluster.get(aside.log().avoidLeadership(true));
             for (int round = 0; round < 3; round++) {
                 Node leader = nodes.leader();
                 assertFalse(aside.log().status().leading(), "it has handed over");
                 leader.kill();
                 nodes.await(
                         "the third node to lead",
-                        PATIENCE,
+                        TIMEOUT,
                         () -> nodes.others(leader).stream()
                                 .anyMatch(node -> node.log().status().leading()));
                 assertFalse(aside.log().status().leading(), "it has left the election to the other one");
                 leader.restart();
-                Nodes.submit(leader, "round-" + round + "-", 1);
+                LogCluster.submit(leader, "round-" + round + "-", 1);
                 nodes.agree();
             }
-            nodes.others(aside).forEach(other -> other.log().standAside(true));
+            nodes.others(aside).forEach(other -> other.log().avoidLeadership(true));
             nodes.await(
                     "somebody to lead although all stand aside",
-                    PATIENCE,
+                    TIMEOUT,
                     () -> nodes.all.stream()
                             .anyMatch(node -> node.log().status().leading()));
-            Nodes.submit(aside, "all-aside-", 1);
+            LogCluster.submit(aside, "all-aside-", 1);
             assertEquals(4, nodes.agree());
         }
     }
@@ -109,22 +109,24 @@ final class AtomixGuardsTest {
     void aCommandWhoseSessionWasLostTakesEffectOnce() {
         AtomixEngine.Options options =
                 new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null);
-        try (Nodes nodes = new Nodes(directory, () -> new AtomixEngine(options), Tally::new, Nodes.TUNING).form(3)) {
+        try (LogCluster nodes = new LogCluster(
+                        directory, () -> new AtomixEngine(options), RecordingMachine::new, LogCluster.TUNING)
+                .form(3)) {
             Node leader = nodes.leader();
             Node cut = nodes.follower();
-            Nodes.submit(cut, "before-", 3);
+            LogCluster.submit(cut, "before-", 3);
             nodes.hub.silence(leader.id, cut.id); // it can still send, but receives no responses
             CompletableFuture<byte[]> unanswered =
-                    cut.log().submit(Nodes.bytes("once")).toCompletableFuture();
+                    cut.log().submit(LogCluster.bytes("once")).toCompletableFuture();
             nodes.await(
                     "the command on the leader",
-                    Nodes.SOON,
+                    LogCluster.SOON,
                     () -> leader.tally().count() == 4);
             nodes.hub.isolate(cut.id, nodes.ids());
             nodes.pause(Duration.ofMillis(2500));
             nodes.hub.heal();
-            Nodes.get(unanswered);
-            Nodes.submit(cut, "after-", 2);
+            LogCluster.get(unanswered);
+            LogCluster.submit(cut, "after-", 2);
             assertEquals(6, nodes.agree());
             assertEquals(
                     List.of("before-0", "before-1", "before-2", "once", "after-0", "after-1"),
@@ -133,48 +135,49 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void whatWaitsBehindACommandThatWasNotSentIsNotSentEither() {
+    void commandsQueuedBehindAnExpiredOneFailToo() {
         LogTuning hasty = new LogTuning(
-                Nodes.TUNING.election(),
-                Nodes.TUNING.heartbeat(),
-                Nodes.TUNING.request(),
+                LogCluster.TUNING.election(),
+                LogCluster.TUNING.heartbeat(),
+                LogCluster.TUNING.request(),
                 Duration.ofSeconds(3),
-                Nodes.TUNING.pending());
-        try (Nodes nodes = new Nodes(directory, AtomixGuardsTest::engine, Tally::new, hasty).form(3)) {
+                LogCluster.TUNING.pending());
+        try (LogCluster nodes =
+                new LogCluster(directory, AtomixGuardsTest::engine, RecordingMachine::new, hasty).form(3)) {
             Node cut = nodes.follower();
-            Nodes.submit(cut, "before-", 1);
+            LogCluster.submit(cut, "before-", 1);
             nodes.hub.isolate(cut.id, nodes.ids());
-            cut.log().submit(Nodes.bytes("under way"));
+            cut.log().submit(LogCluster.bytes("under way"));
             nodes.pause(Duration.ofMillis(100));
             CompletableFuture<byte[]> first =
-                    cut.log().submit(Nodes.bytes("first")).toCompletableFuture();
+                    cut.log().submit(LogCluster.bytes("first")).toCompletableFuture();
             nodes.pause(Duration.ofSeconds(2));
             CompletableFuture<byte[]> second =
-                    cut.log().submit(Nodes.bytes("second")).toCompletableFuture();
-            assertThrows(AssertionError.class, () -> Nodes.get(first));
+                    cut.log().submit(LogCluster.bytes("second")).toCompletableFuture();
+            assertThrows(AssertionError.class, () -> LogCluster.get(first));
             nodes.hub.heal();
-            assertThrows(AssertionError.class, () -> Nodes.get(second));
+            assertThrows(AssertionError.class, () -> LogCluster.get(second));
         }
     }
 
     @Test
     void aMajorityServesAlthoughEveryAnswerToANewLeadersFirstEntryIsLost() {
-        try (Nodes nodes = nodes(10).form(3)) {
-            Nodes.submit(nodes.get(0), "before-", 5);
+        try (LogCluster nodes = nodes(10).form(3)) {
+            LogCluster.submit(nodes.get(0), "before-", 5);
             nodes.agree();
             nodes.all.forEach(Node::kill);
             nodes.hub.loseAnswersTo(AtomixGuardsTest::beginsATerm);
             nodes.get(1).restart();
             nodes.get(2).restart();
-            Nodes.submit(nodes.get(1), "after-", 1);
+            LogCluster.submit(nodes.get(1), "after-", 1);
             assertEquals(6, nodes.agree());
         }
     }
 
     /** The leader will declare the follower lost, so it must not keep serving just because it hears the leader. */
     @Test
-    void whoIsNotHeardByTheLeaderIsNotInTouchWithAQuorum() {
-        try (Nodes nodes = nodes(10).form(3)) {
+    void aFollowerThatCannotSendLosesQuorumContact() {
+        try (LogCluster nodes = nodes(10).form(3)) {
             Node leader = nodes.leader();
             Node follower = nodes.others(leader).get(0);
             nodes.pause(Duration.ofSeconds(1));
@@ -188,7 +191,7 @@ final class AtomixGuardsTest {
     }
 
     /** Counts the append requests of an idle leader over three seconds. */
-    private static int heartbeats(Nodes nodes) {
+    private static int heartbeats(LogCluster nodes) {
         Node leader = nodes.leader();
         long term = leader.log().status().term();
         nodes.pause(Duration.ofSeconds(1));
@@ -205,8 +208,8 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void aQuietLeaderIsHeardWithoutRequests() {
-        try (Nodes nodes = nodes(10).form(3)) {
+    void anIdleLeaderUsesLightweightHeartbeats() {
+        try (LogCluster nodes = nodes(10).form(3)) {
             int requests = heartbeats(nodes);
             nodes.expect(requests <= 12, "there were " + requests + " requests in 3 s");
             assertTrue(requests > 0, "Atomix hears of everybody now and then");
@@ -214,9 +217,9 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void membersThatDoNotKnowQuietHeartbeatsGetAllOfAtomixs() {
-        try (Nodes nodes = nodes(10).form(3)) {
-            nodes.hub.untold(QuietBeats.ANSWER);
+    void olderMembersGetFullHeartbeats() {
+        try (LogCluster nodes = nodes(10).form(3)) {
+            nodes.hub.dropMessages(LightweightHeartbeats.ANSWER);
             nodes.pause(Duration.ofSeconds(1));
             int requests = heartbeats(nodes);
             nodes.expect(requests >= 30, "there were " + requests + " requests in 3 s");
@@ -228,8 +231,8 @@ final class AtomixGuardsTest {
      * election.
      */
     @Test
-    void aLeaderThatIsNotHeardIsNotInTouchWithAQuorumThroughTheNextOne() {
-        try (Nodes nodes = nodes(10).form(3)) {
+    void aMutedLeaderGetsNoQuorumContactFromItsSuccessor() {
+        try (LogCluster nodes = nodes(10).form(3)) {
             Node muted = nodes.leader();
             nodes.pause(Duration.ofSeconds(1));
             long since = nodes.hub.timers().nanos();
@@ -237,18 +240,18 @@ final class AtomixGuardsTest {
             nodes.leader(nodes.others(muted));
             nodes.await(
                     "it to hear the next leader",
-                    PATIENCE,
+                    TIMEOUT,
                     () -> !muted.log().status().leading());
             nodes.pause(Duration.ofSeconds(1));
             assertTrue(nodes.losesTouch(muted), "a node that is not heard must stop renewing its lease");
-            long later = (muted.log().status().quorumHeard() - since) / 1_000_000;
+            long later = (muted.log().status().lastQuorumContact() - since) / 1_000_000;
             nodes.expect(later < 100, "in touch with a quorum until " + later + " ms after it was cut off");
             nodes.hub.heal();
         }
     }
 
-    private static long silence(Nodes nodes, Node node) {
-        return (nodes.hub.timers().nanos() - node.log().status().quorumHeard()) / 1_000_000;
+    private static long silence(LogCluster nodes, Node node) {
+        return (nodes.hub.timers().nanos() - node.log().status().lastQuorumContact()) / 1_000_000;
     }
 
     private static boolean beginsATerm(byte[] request) {
@@ -258,20 +261,20 @@ final class AtomixGuardsTest {
 
     @Test
     void followersWhoseElectionTimersWereDroppedStillElectALeader() {
-        try (Nodes nodes = nodes(10).form(3)) {
+        try (LogCluster nodes = nodes(10).form(3)) {
             Node leader = nodes.leader();
             nodes.hub.isolate(leader.id, nodes.ids()); // silent, and not known to be dead
             nodes.others(leader).forEach(node -> dropElectionTimer((AtomixLog) node.log()));
             Node next = nodes.leader(nodes.others(leader));
-            Nodes.submit(next, "after-", 1);
+            LogCluster.submit(next, "after-", 1);
             nodes.hub.heal();
             assertEquals(1, nodes.agree());
         }
     }
 
     @Test
-    void whoTookALeaderForGoneAndHearsItAsksForNoMoreElections() {
-        try (Nodes nodes = nodes(10).form(3)) {
+    void aFollowerStopsPollingWhenItHearsTheLeaderAgain() {
+        try (LogCluster nodes = nodes(10).form(3)) {
             AtomixLog follower = (AtomixLog) nodes.follower().log();
             follower.context().getThreadContext().execute(follower::elect);
             nodes.pause(Duration.ofSeconds(1));
@@ -305,26 +308,26 @@ final class AtomixGuardsTest {
                 dropped.completeExceptionally(failure);
             }
         });
-        Nodes.get(dropped);
+        LogCluster.get(dropped);
     }
 
     @Test
-    void aLeaderOfNobodyElseHasNoHeartbeatUntilSomebodyJoins() {
-        try (Nodes nodes = nodes(10).form(1)) {
+    void aSingleNodeSendsNoHeartbeatsUntilAnotherJoins() {
+        try (LogCluster nodes = nodes(10).form(1)) {
             Node alone = nodes.all.get(0);
-            nodes.await("the heartbeat to stop", PATIENCE, () -> ((AtomixLog) alone.log()).silent());
-            Nodes.submit(alone, "alone-", 3);
+            nodes.await("the heartbeat to stop", TIMEOUT, () -> ((AtomixLog) alone.log()).leadsAlone());
+            LogCluster.submit(alone, "alone-", 3);
             nodes.add().join();
             nodes.add().join();
-            nodes.await("the heartbeat to begin", PATIENCE, () -> !((AtomixLog) alone.log()).silent());
-            Nodes.submit(nodes.leader(), "together-", 3);
+            nodes.await("the heartbeat to begin", TIMEOUT, () -> !((AtomixLog) alone.log()).leadsAlone());
+            LogCluster.submit(nodes.leader(), "together-", 3);
             assertEquals(6, nodes.agree());
         }
     }
 
     @Test
     void readersOfTheLogAreClosedAgain() {
-        try (Nodes nodes = nodes(10).form(3)) {
+        try (LogCluster nodes = nodes(10).form(3)) {
             for (int i = 0; i < 12; i++) {
                 nodes.handOver(nodes.leader(), () -> {});
             }
@@ -340,14 +343,16 @@ final class AtomixGuardsTest {
         int total = Boolean.getBoolean("trestle.long") ? 1_000_000 : 200_000;
         AtomixEngine.Options options =
                 new AtomixEngine.Options(8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null);
-        try (Nodes nodes =
-                new Nodes(directory, () -> new AtomixEngine(options), () -> new Tally(10), Nodes.TUNING).form(3)) {
+        try (LogCluster nodes = new LogCluster(
+                        directory, () -> new AtomixEngine(options), () -> new RecordingMachine(10), LogCluster.TUNING)
+                .form(3)) {
             Node leader = nodes.leader();
             for (int done = 0; done < total; done += 20_000) {
-                Nodes.submit(leader, "a-command-that-is-about-a-hundred-bytes-long-".repeat(2) + done + "-", 20_000);
+                LogCluster.submit(
+                        leader, "a-command-that-is-about-a-hundred-bytes-long-".repeat(2) + done + "-", 20_000);
             }
             assertEquals(total, nodes.agree());
-            nodes.await("old files of the log to go", Nodes.SOON, () -> bytes(leader.directory) < 20 << 20);
+            nodes.await("old files of the log to go", LogCluster.SOON, () -> bytes(leader.directory) < 20 << 20);
             System.gc();
             long heap =
                     Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
@@ -359,8 +364,8 @@ final class AtomixGuardsTest {
 
     @Test
     void noSnapshotTakesThePlaceOfOneThatIsBeingSent() {
-        try (Nodes nodes = nodes(10).form(2)) {
-            Nodes.submit(nodes.leader(), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
+        try (LogCluster nodes = nodes(10).form(2)) {
+            LogCluster.submit(nodes.leader(), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
             RaftContext raft = ((AtomixLog) nodes.leader().log()).context();
             CompletableFuture<List<Boolean>> compactable = new CompletableFuture<>();
             raft.getThreadContext().execute(() -> {
@@ -371,7 +376,7 @@ final class AtomixGuardsTest {
                 member.setNextSnapshotIndex(0);
                 compactable.complete(List.of(sending, raft.getLog().isCompactable(raft.getLastApplied())));
             });
-            assertEquals(List.of(false, true), Nodes.get(compactable));
+            assertEquals(List.of(false, true), LogCluster.get(compactable));
         }
     }
 
@@ -407,14 +412,15 @@ final class AtomixGuardsTest {
 
     @Test
     void aRepeatedBatchTakesEffectOnceAndGetsTheSameAnswer() {
-        Tally tally = new Tally();
+        RecordingMachine tally = new RecordingMachine();
         ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
-        byte[] batch = new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(Nodes.bytes("a"), Nodes.bytes("b"))).encode();
+        byte[] batch =
+                new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"), LogCluster.bytes("b"))).encode();
         byte[] first = replica.apply(10, batch);
         byte[] again = replica.apply(11, batch);
         assertEquals(List.of("a", "b"), tally.words());
         assertEquals(List.copyOf(hex(first)), List.copyOf(hex(again)));
-        byte[] nextRun = new Batch(7, 12, 1, Batch.Kind.COMMANDS, List.of(Nodes.bytes("c"))).encode();
+        byte[] nextRun = new Batch(7, 12, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("c"))).encode();
         replica.apply(13, nextRun);
         replica.apply(14, batch);
         assertEquals(List.of("a", "b", "c"), tally.words());
@@ -427,21 +433,22 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void whatWasReplicatedSurvivesASnapshot() throws IOException {
-        Tally tally = new Tally();
+    void engineStateSurvivesASnapshot() throws IOException {
+        RecordingMachine tally = new RecordingMachine();
         ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
         NodeId gone = new NodeId("00000000000000ab");
-        byte[] batch = new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(Nodes.bytes("a"))).encode();
+        byte[] batch = new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"))).encode();
         replica.apply(10, batch);
-        byte[] id = java.nio.ByteBuffer.allocate(8).putLong(Ids.number(gone)).array();
+        byte[] id =
+                java.nio.ByteBuffer.allocate(8).putLong(MemberIds.number(gone)).array();
         replica.apply(11, new Batch(7, 3, 2, Batch.Kind.RETIRE, List.of(id)).encode());
         replica.capture();
         StateMachine.Image image = java.util.Objects.requireNonNull(replica.captured());
-        replica.apply(12, new Batch(7, 3, 3, Batch.Kind.COMMANDS, List.of(Nodes.bytes("later"))).encode());
+        replica.apply(12, new Batch(7, 3, 3, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("later"))).encode());
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        byte[] header = CheckedBody.write(image, body);
+        byte[] header = SnapshotBody.write(image, body);
 
-        Tally other = new Tally();
+        RecordingMachine other = new RecordingMachine();
         AppliedIndex applied = new AppliedIndex();
         ReplicatedMachine copy = new ReplicatedMachine(other, applied, why -> {}, () -> {});
         copy.restore(header, new ByteArrayInputStream(body.toByteArray()));
@@ -477,21 +484,23 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void aLogInWhichNothingHappensIsReplacedLongBeforeItsFileIsFull() {
+    void anIdleLogIsCompactedBeforeItsSegmentIsFull() {
         AtomixEngine.Options lively =
                 new AtomixEngine.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
-        try (Nodes nodes = new Nodes(directory, () -> new AtomixEngine(lively), Tally::new, Nodes.TUNING).form(3)) {
-            for (int i = 0; i < QuietSegments.ENTRIES; i++) {
-                Nodes.submit(nodes.get(0), i + "-", 1);
+        try (LogCluster nodes = new LogCluster(
+                        directory, () -> new AtomixEngine(lively), RecordingMachine::new, LogCluster.TUNING)
+                .form(3)) {
+            for (int i = 0; i < IdleSegmentRoller.ENTRIES; i++) {
+                LogCluster.submit(nodes.get(0), i + "-", 1);
             }
             nodes.await(
                     "the first files are gone",
-                    Nodes.SOON,
+                    LogCluster.SOON,
                     () -> nodes.all.stream().noneMatch(node -> Files.exists(node.directory.resolve("raft-1.log"))));
             nodes.all.forEach(Node::kill);
             nodes.all.forEach(Node::restart);
-            Nodes.submit(nodes.leader(), "end-", 1);
-            assertEquals(QuietSegments.ENTRIES + 1, nodes.agree());
+            LogCluster.submit(nodes.leader(), "end-", 1);
+            assertEquals(IdleSegmentRoller.ENTRIES + 1, nodes.agree());
         }
     }
 }

@@ -129,7 +129,7 @@ public final class BusyMachine {
                 cluster.network.slow(slow.id, Duration.ofMillis(millis));
                 cluster.timers.advance(Duration.ofMillis(20));
                 for (Node other : cluster.alive()) {
-                    long silence = cluster.timers.nanos() - other.log().status().quorumHeard();
+                    long silence = cluster.timers.nanos() - other.log().status().lastQuorumContact();
                     longest = other == slow ? longest : Math.max(longest, silence);
                 }
             }

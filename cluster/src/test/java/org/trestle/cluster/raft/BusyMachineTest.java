@@ -36,7 +36,7 @@ final class BusyMachineTest {
     }
 
     @Test
-    void afterCalmTheNextElectionIsAsQuickAsEver() throws Exception {
+    void timeoutsRecoverAfterAStablePeriod() throws Exception {
         Method replaced = machine.getMethod("replaced", long.class, Path.class, boolean.class);
         List<Long> killed = new ArrayList<>();
         List<Long> cut = new ArrayList<>();
@@ -53,7 +53,7 @@ final class BusyMachineTest {
     }
 
     @Test
-    void followersDoNotShareTheVotesWhenTheirTurnsOverlap() throws Exception {
+    void followersDoNotSplitTheVoteWhenTheirTurnsOverlap() throws Exception {
         Method elections = machine.getMethod("electionsAfterAKill", long.class, Path.class);
         List<Object> counted = new ArrayList<>();
         for (long seed = 1; seed <= 8; seed++) {
@@ -63,7 +63,7 @@ final class BusyMachineTest {
     }
 
     @Test
-    void aLeaderBehindAFullLineIsReplacedLongBeforeLeasesEnd() throws Exception {
+    void aLeaderOnASaturatedLinkIsReplacedBeforeLeasesExpire() throws Exception {
         Method outOfTouch = machine.getMethod("outOfTouch", long.class, Path.class);
         for (long seed = 1; seed <= 5; seed++) {
             long millis = (long) outOfTouch.invoke(null, seed, directory.resolve("slow" + seed));
@@ -72,7 +72,7 @@ final class BusyMachineTest {
     }
 
     @Test
-    void leadersThatFailOnAQuickMachineMakeNobodyPatient() throws Exception {
+    void leaderFailuresOnAFastMachineDoNotIncreaseTimeouts() throws Exception {
         long millis = (long)
                 machine.getMethod("replacedAgain", long.class, Path.class).invoke(null, 1L, directory);
         assertTrue(millis < 1300, millis + " ms");

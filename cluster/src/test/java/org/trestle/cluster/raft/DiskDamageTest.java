@@ -16,11 +16,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.log.LogCluster;
+import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogEngine.Start;
-import org.trestle.cluster.log.Nodes;
-import org.trestle.cluster.log.Nodes.Node;
-import org.trestle.cluster.log.Tally;
+import org.trestle.cluster.log.RecordingMachine;
 
 /** A corrupt log is reported with file and position, and only unacknowledged entries are truncated. */
 final class DiskDamageTest {
@@ -29,7 +29,7 @@ final class DiskDamageTest {
 
     private final List<String> halts = new CopyOnWriteArrayList<>();
     private final AtomicLong space = new AtomicLong(Long.MAX_VALUE);
-    private Nodes nodes = new Nodes(directory, this::engine, Tally::new, Nodes.TUNING);
+    private LogCluster nodes = new LogCluster(directory, this::engine, RecordingMachine::new, LogCluster.TUNING);
     private Node node = nodes.add();
 
     private LogEngine engine() {
@@ -40,10 +40,10 @@ final class DiskDamageTest {
     @BeforeEach
     void threeFilesOfLog() {
         nodes.close();
-        nodes = new Nodes(directory, this::engine, Tally::new, Nodes.TUNING);
+        nodes = new LogCluster(directory, this::engine, RecordingMachine::new, LogCluster.TUNING);
         node = nodes.add().start(Start.BOOTSTRAP);
         for (int i = 0; i < 17; i++) {
-            Nodes.submit(node, "some-words-to-fill-a-file-of-the-log-" + i + "-", 3000);
+            LogCluster.submit(node, "some-words-to-fill-a-file-of-the-log-" + i + "-", 3000);
         }
     }
 
@@ -79,7 +79,7 @@ final class DiskDamageTest {
         Files.move(file("raft-1.log"), file("raft-\u0661.log")); // as a node in an Arabic locale wrote it
         Files.createFile(file("raft-\u06f2.log")); // as left by a node that failed to start in a Persian locale
         node.restart();
-        Nodes.submit(node, "after", 3000);
+        LogCluster.submit(node, "after", 3000);
         assertTrue(Files.exists(file("raft-1.log")));
         try (var files = Files.list(node.directory)) {
             assertTrue(files.allMatch(file -> file.getFileName().toString().matches("[ -~]+")));
@@ -141,7 +141,7 @@ final class DiskDamageTest {
             file.write("half of a rec".getBytes(java.nio.charset.StandardCharsets.UTF_8));
         }
         node.restart();
-        Nodes.submit(node, "after-", 1);
+        LogCluster.submit(node, "after-", 1);
         assertEquals(before + 1, node.tally().count());
         assertTrue(SegmentScan.of(newest, 600 << 10).clean);
     }
@@ -178,7 +178,7 @@ final class DiskDamageTest {
 
     @Test
     void aDamagedSnapshotIsReported() throws Exception {
-        Nodes.get(((AtomixLog) node.log()).compact());
+        LogCluster.get(((AtomixLog) node.log()).compact());
         long count = node.tally().count();
         node.kill();
         String[] names = node.directory.toFile().list((parent, name) -> name.endsWith(".snapshot"));
@@ -193,13 +193,13 @@ final class DiskDamageTest {
         assertTrue(refusal().contains("entries 1 to"), refusal());
         Files.write(snapshot, whole);
         node.restart();
-        Nodes.submit(node, "after-", 1);
+        LogCluster.submit(node, "after-", 1);
         assertEquals(count + 1, node.tally().count());
     }
 
     @Test
     void aFullDiskStopsTheNode() {
         space.set(1 << 20);
-        nodes.await("the node to stop", Nodes.SOON, () -> halts.contains("disk full"));
+        nodes.await("the node to stop", LogCluster.SOON, () -> halts.contains("disk full"));
     }
 }

@@ -34,12 +34,12 @@ final class EngineCluster {
         final int number;
         SimProcess process;
         PeerTransport transport;
-        Ledger ledger;
+        AgreementCheckingMachine ledger;
 
         @Nullable
         AtomixLog log;
 
-        Node(int number, SimProcess process, PeerTransport transport, Ledger ledger) {
+        Node(int number, SimProcess process, PeerTransport transport, AgreementCheckingMachine ledger) {
             this.transport = transport;
             this.number = number;
             this.id = new NodeId(String.format("%016x", number));
@@ -65,7 +65,7 @@ final class EngineCluster {
     final SimNetwork network;
     private final Path root;
     private final LogTuning tuning;
-    private final Map<Long, Long> common = Ledger.common();
+    private final Map<Long, Long> common = AgreementCheckingMachine.common();
     private final Map<NodeId, NodeAddress> book = new HashMap<>();
     final Map<Integer, Node> nodes = new LinkedHashMap<>();
     /** Whether the cluster is idle, which slows heartbeats down. */
@@ -79,7 +79,7 @@ final class EngineCluster {
 
     Node start(int number, Start start) {
         SimProcess process = new SimProcess(timers);
-        Ledger ledger = new Ledger(common, () -> atRest);
+        AgreementCheckingMachine ledger = new AgreementCheckingMachine(common, () -> atRest);
         NodeId id = new NodeId(String.format("%016x", number));
         NodeAddress address = new NodeAddress("10.0.0." + number, 5290);
         PeerTransport transport = network.open(process, id, address);

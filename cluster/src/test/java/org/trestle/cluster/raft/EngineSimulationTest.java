@@ -22,7 +22,8 @@ final class EngineSimulationTest {
 
     @Test
     void aMajorityThatHearsEachOtherServesSoonWhicheverAnswersWereLateLostOrDoubled() throws Exception {
-        Method life = new SimulatedTime().loadClass(EngineLife.class.getName()).getMethod("of", long.class, Path.class);
+        Method life =
+                new SimulatedTime().loadClass(EngineSimulation.class.getName()).getMethod("of", long.class, Path.class);
         List<String> failures = new ArrayList<>();
         for (long seed = FIRST;
                 seed < FIRST + SEEDS && failures.size() < Integer.getInteger("trestle.failures", 5);

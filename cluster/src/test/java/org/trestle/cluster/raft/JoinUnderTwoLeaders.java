@@ -26,7 +26,7 @@ public final class JoinUnderTwoLeaders {
             List<Node> members = cluster.alive();
             Node fresh = cluster.start(4, Start.JOIN);
             cluster.network.faults((subject, request, answer) ->
-                    answer && Kinds.of(subject, request).equals("JoinRequest")
+                    answer && RaftMessageKinds.of(subject, request).equals("JoinRequest")
                             ? new Fate(0, Duration.ZERO)
                             : Fate.ORDINARY);
             members.stream()
@@ -35,7 +35,7 @@ public final class JoinUnderTwoLeaders {
             CompletionStage<Void> joined =
                     fresh.log().join(members.stream().map(node -> node.id).toList());
             cluster.timers.advance(Duration.ofSeconds(5));
-            members.forEach(node -> node.log().handOver());
+            members.forEach(node -> node.log().transferLeadership());
             cluster.timers.advance(Duration.ofSeconds(1));
             cluster.network.faults((subject, request, answer) -> Fate.ORDINARY);
             long since = cluster.timers.nanos();

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.cluster.log.Nodes;
-import org.trestle.cluster.log.Nodes.Node;
-import org.trestle.cluster.log.Tally;
+import org.trestle.cluster.log.LogCluster;
+import org.trestle.cluster.log.LogCluster.Node;
+import org.trestle.cluster.log.RecordingMachine;
 
 /**
  * Uses Java Flight Recorder to check which files were forced to disk. Killing a process cannot show what a power
@@ -38,10 +38,11 @@ final class OnDiskTest {
         assertEquals(List.of(), halts);
     }
 
-    private Nodes nodes() {
+    private LogCluster nodes() {
         AtomixEngine.Options options =
                 new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(30), halts::add, null);
-        return new Nodes(directory, () -> new AtomixEngine(options), () -> new Tally(10), Nodes.TUNING);
+        return new LogCluster(
+                directory, () -> new AtomixEngine(options), () -> new RecordingMachine(10), LogCluster.TUNING);
     }
 
     private List<RecordedEvent> forced(Runnable work) throws IOException {
@@ -62,14 +63,14 @@ final class OnDiskTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void aMajorityHasEachCommandOnDiskAndTheLeaderIsOfIt(int members) throws IOException {
-        try (Nodes nodes = nodes().form(members)) {
+    void aMajorityIncludingTheLeaderFlushesEachCommand(int members) throws IOException {
+        try (LogCluster nodes = nodes().form(members)) {
             Node leader = nodes.leader();
             // With one follower away, the leader's own disk is needed for each entry.
             nodes.others(leader).stream().findFirst().ifPresent(Node::kill);
             List<RecordedEvent> forces = forced(() -> {
                 for (int i = 0; i < COMMANDS; i++) {
-                    Nodes.submit(leader, "word-" + i + "-", 1);
+                    LogCluster.submit(leader, "word-" + i + "-", 1);
                 }
             });
             for (Node node : nodes.running()) {
@@ -83,16 +84,16 @@ final class OnDiskTest {
 
     @Test
     void theNamesOfNewSegmentsAndSnapshotsAreOnDiskToo() throws IOException {
-        try (Nodes nodes = nodes().form(1)) {
+        try (LogCluster nodes = nodes().form(1)) {
             Node lone = nodes.leader();
-            Nodes.submit(lone, "first-", 1);
+            LogCluster.submit(lone, "first-", 1);
             AtomixLog log = (AtomixLog) lone.log();
             Predicate<RecordedEvent> names = force -> log.directory().toString().equals(force.getString("path"));
             assertTrue(
-                    forced(() -> Nodes.submit(lone, "x".repeat(60_000), 40)).stream()
+                    forced(() -> LogCluster.submit(lone, "x".repeat(60_000), 40)).stream()
                             .anyMatch(names),
                     "segments");
-            assertTrue(forced(() -> Nodes.get(log.compact())).stream().anyMatch(names), "the snapshot");
+            assertTrue(forced(() -> LogCluster.get(log.compact())).stream().anyMatch(names), "the snapshot");
         }
     }
 }

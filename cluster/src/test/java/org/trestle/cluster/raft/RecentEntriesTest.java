@@ -35,7 +35,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void whatWasTruncatedIsGoneAndWhatIsWrittenInItsPlaceIsFound() {
+    void truncatedEntriesAreReplaced() {
         add(1, 10, 100);
         recent.truncate(4);
         assertNull(recent.get(5));
@@ -46,7 +46,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void theOldestGoWhenTheyTakeTooMuch() {
+    void evictsTheOldestAtTheByteLimit() {
         add(1, 20, 100_000);
         assertNull(recent.get(10));
         assertEquals(11, index(11));
@@ -54,7 +54,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void behindAGapNothingOlderCounts() {
+    void aGapClearsOlderEntries() {
         add(1, 5, 100);
         add(50, 51, 100);
         assertNull(recent.get(5));
@@ -67,7 +67,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void soTheyDoWhenTheyAreTooMany() {
+    void evictsTheOldestAtTheCountLimit() {
         add(1, RecentEntries.ENTRIES + 1, 30);
         assertNull(recent.get(1));
         assertEquals(2, index(2));

@@ -78,8 +78,8 @@ public final class LocalDirectory implements Directory {
     }
 
     @Override
-    public long position() {
-        return node.directory().position();
+    public long appliedIndex() {
+        return node.directory().appliedIndex();
     }
 
     @Override

@@ -44,7 +44,7 @@ public final class LocalLog implements ReplicatedLog {
             queue.add(() -> {
                 index++;
                 byte[] result = machine.apply(index, command);
-                machine.settled();
+                machine.batchApplied();
                 answer.complete(result);
             });
             drain();
@@ -91,7 +91,7 @@ public final class LocalLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletionStage<Void> handOver() {
+    public CompletionStage<Void> transferLeadership() {
         return CompletableFuture.completedFuture(null);
     }
 

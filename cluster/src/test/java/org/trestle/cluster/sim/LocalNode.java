@@ -4,11 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
-import org.trestle.cluster.state.Everywhere;
 import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 
 /**
@@ -19,10 +19,10 @@ public final class LocalNode {
 
     private final ClusterState state = new ClusterState();
     private final LocalLog log = new LocalLog(SELF, state);
-    private final Everywhere alone = index -> CompletableFuture.completedFuture(null);
+    private final ApplyBarrier alone = index -> CompletableFuture.completedFuture(null);
     private final StateTables tables = new StateTables(state, () -> log, alone);
     private final StateDirectory directory = new StateDirectory(state, () -> log, () -> SELF, alone);
-    private final StateNodes nodes = new StateNodes(() -> log);
+    private final NodeCommands nodes = new NodeCommands(() -> log);
 
     public LocalNode() {
         NodeAddress cluster = new NodeAddress("127.0.0.1", 5290);
@@ -42,7 +42,7 @@ public final class LocalNode {
         return directory;
     }
 
-    public StateNodes nodes() {
+    public NodeCommands nodes() {
         return nodes;
     }
 

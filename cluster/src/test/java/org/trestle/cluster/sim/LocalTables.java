@@ -74,13 +74,13 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public void together(Runnable committing) {
-        node.tables().together(committing);
+    public void batch(Runnable committing) {
+        node.tables().batch(committing);
     }
 
     @Override
-    public Subscription onSettled(Runnable task) {
-        return node.tables().onSettled(task);
+    public Subscription onBatchApplied(Runnable task) {
+        return node.tables().onBatchApplied(task);
     }
 
     @Override
@@ -89,7 +89,7 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public CompletionStage<Void> everywhere() {
-        return node.tables().everywhere();
+    public CompletionStage<Void> awaitAppliedEverywhere() {
+        return node.tables().awaitAppliedEverywhere();
     }
 }

@@ -101,7 +101,7 @@ final class MemoryApplier {
                 answer = new Answer(entry.index(), new byte[0]);
             } else if (answer == null) {
                 answer = new Answer(entry.index(), machine.apply(entry.index(), entry.command()));
-                machine.settled();
+                machine.batchApplied();
                 remember(entry.request(), answer);
             }
             applied = entry.index();

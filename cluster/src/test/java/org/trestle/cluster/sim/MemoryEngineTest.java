@@ -89,7 +89,7 @@ final class MemoryEngineTest {
         assertTrue(lost.isCompletedExceptionally());
         assertFalse(old.log().status().leading());
         assertNull(old.tables().get("t", "kept"));
-        long age = cluster.timers().nanos() - old.log().status().quorumHeard();
+        long age = cluster.timers().nanos() - old.log().status().lastQuorumContact();
         assertTrue(age > Duration.ofSeconds(5).toNanos(), "it knows how long it has been alone");
         cluster.network().heal();
         cluster.settle();
@@ -122,7 +122,7 @@ final class MemoryEngineTest {
     }
 
     @Test
-    void aWipedNodeJoinsAnewFromASnapshot() {
+    void aWipedNodeRejoinsFromASnapshot() {
         for (int i = 0; i < 200; i++) {
             cluster.await(leader().tables().commit(put("k" + i)));
         }
@@ -145,7 +145,7 @@ final class MemoryEngineTest {
     @Test
     void aLeaderHandsOverAndLeaves() {
         TestNode old = leader();
-        cluster.await(old.log().handOver());
+        cluster.await(old.log().transferLeadership());
         assertFalse(old.log().status().leading());
         assertNotEquals(old, leader());
         TestNode next = leader();

@@ -461,7 +461,7 @@ final class MemoryLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletionStage<Void> handOver() {
+    public CompletionStage<Void> transferLeadership() {
         return members.handOver(nanos() + setting.tuning.submit().toNanos());
     }
 

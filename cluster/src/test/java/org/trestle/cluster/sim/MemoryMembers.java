@@ -20,7 +20,7 @@ import org.trestle.cluster.log.LogStatus.Member;
  */
 final class MemoryMembers {
     /** How long joining and removing are retried. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final byte[] NOT_NOW = {0};
     private static final byte[] DONE = {1};
@@ -42,7 +42,7 @@ final class MemoryMembers {
             out.writeBoolean(joins);
             MemoryWire.node(out, member);
         });
-        attempt(joins, body, seeds, done, log.nanos() + PATIENCE.toNanos());
+        attempt(joins, body, seeds, done, log.nanos() + TIMEOUT.toNanos());
         return done;
     }
 

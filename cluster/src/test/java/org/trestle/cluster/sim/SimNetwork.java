@@ -141,7 +141,7 @@ public final class SimNetwork {
     }
 
     /** Restores the connection between these two nodes. */
-    public void mend(NodeId one, NodeId other) {
+    public void reconnect(NodeId one, NodeId other) {
         rejected.remove(new Link(one, other));
         rejected.remove(new Link(other, one));
         cut.remove(new Link(one, other));

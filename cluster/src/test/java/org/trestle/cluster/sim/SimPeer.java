@@ -36,7 +36,7 @@ final class SimPeer implements PeerTransport {
     private final List<Consumer<NodeId>> refusals = new CopyOnWriteArrayList<>();
     private final Map<NodeId, Long> heard = new HashMap<>();
     private final Set<NodeId> ended = new HashSet<>();
-    private final Map<NodeId, Integer> underWay = new HashMap<>();
+    private final Map<NodeId, Integer> inFlight = new HashMap<>();
     private final Map<NodeId, List<Runnable>> waiting = new HashMap<>();
     private Map<NodeId, NodeAddress> book = Map.of();
 
@@ -126,14 +126,14 @@ final class SimPeer implements PeerTransport {
     }
 
     @Override
-    public boolean tell(NodeId to, String subject, ByteBuf body) {
+    public boolean send(NodeId to, String subject, ByteBuf body) {
         byte[] sent = ByteBufUtil.getBytes(body);
         body.release();
         SimPeer peer = network.listening(to, book.get(to));
-        if (peer == null || network.rejects(self, to) || underWay.getOrDefault(to, 0) > 16 * SimNetwork.WRITABLE) {
+        if (peer == null || network.rejects(self, to) || inFlight.getOrDefault(to, 0) > 16 * SimNetwork.WRITABLE) {
             return false;
         }
-        underWay.merge(to, sent.length, Integer::sum);
+        inFlight.merge(to, sent.length, Integer::sum);
         network.carry(
                 this,
                 peer,
@@ -159,7 +159,7 @@ final class SimPeer implements PeerTransport {
     }
 
     private void arrived(NodeId to, int bytes) {
-        underWay.merge(to, -bytes, Integer::sum);
+        inFlight.merge(to, -bytes, Integer::sum);
         if (writable(to)) {
             release(to);
         }
@@ -174,7 +174,7 @@ final class SimPeer implements PeerTransport {
 
     @Override
     public boolean writable(NodeId to) {
-        return underWay.getOrDefault(to, 0) < SimNetwork.WRITABLE;
+        return inFlight.getOrDefault(to, 0) < SimNetwork.WRITABLE;
     }
 
     @Override
@@ -187,7 +187,7 @@ final class SimPeer implements PeerTransport {
     }
 
     @Override
-    public void onTold(String subject, BiConsumer<NodeId, ByteBuf> handler) {
+    public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
         receivers.put(subject, handler);
     }
 
@@ -208,7 +208,7 @@ final class SimPeer implements PeerTransport {
     }
 
     @Override
-    public boolean abandoned(NodeId node) {
+    public boolean hasExited(NodeId node) {
         return ended.contains(node);
     }
 

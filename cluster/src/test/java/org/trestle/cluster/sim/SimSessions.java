@@ -8,7 +8,7 @@ import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.state.StateNodes;
+import org.trestle.cluster.state.NodeCommands;
 
 /**
  * Models how a server process uses the session directory. It announces that it is up, tracks the sessions and
@@ -104,7 +104,7 @@ final class SimSessions {
             gaps++;
             leadingSince = node.process().nanos();
         }
-        touched = node.log().status().quorumHeard();
+        touched = node.log().status().lastQuorumContact();
         if (epoch == 0 && !asking) {
             up();
         }
@@ -117,7 +117,7 @@ final class SimSessions {
         long before = gaps;
         node.nodes().up(node.record()).whenComplete((result, failure) -> {
             asking = false;
-            if (failure == null && result.verdict() == StateNodes.Verdict.DONE && before == gaps) {
+            if (failure == null && result.verdict() == NodeCommands.Verdict.DONE && before == gaps) {
                 endAll();
                 epoch = result.index();
             }

@@ -67,12 +67,12 @@ final class Simulation {
             serve(node);
         }
         cluster.timers().afterEach(invariants::check);
-        SoonServed soon = new SoonServed(cluster, size, this::running);
+        AvailabilityCheck soon = new AvailabilityCheck(cluster, size, this::running);
         repeat(cluster.timers().nanos() + RUN.toNanos(), Duration.ofSeconds(2), () -> disturb(soon));
         SimTimers timers = cluster.timers();
         long end = timers.nanos() + RUN.toNanos();
         repeat(end, Duration.ofMillis(25), this::work);
-        repeat(end, Duration.ofMillis(600), this::trouble);
+        repeat(end, Duration.ofMillis(600), this::injectFault);
         timers.advance(RUN);
         recover();
         invariants.checkSettled(running());
@@ -146,7 +146,7 @@ final class Simulation {
 
     // ---- faults
 
-    private void trouble() {
+    private void injectFault() {
         int host = 1 + random.nextInt(size);
         switch (random.nextInt(10)) {
             case 0 -> once(host, () -> kill(host));
@@ -154,7 +154,7 @@ final class Simulation {
                 isolate(host);
                 later(7000, () -> {
                     for (int other = 1; other <= size; other++) {
-                        mend(host, other);
+                        reconnect(host, other);
                     }
                 });
             }
@@ -162,7 +162,7 @@ final class Simulation {
             case 4 -> {
                 int other = 1 + random.nextInt(size);
                 cut(host, other);
-                later(7000, () -> mend(host, other));
+                later(7000, () -> reconnect(host, other));
             }
             case 5 -> {
                 note("healed");
@@ -179,7 +179,7 @@ final class Simulation {
     }
 
     /** Drops, delays or duplicates some messages for a while. */
-    private void disturb(SoonServed soon) {
+    private void disturb(AvailabilityCheck soon) {
         SimFaults faults = new SimFaults(random, MESSAGES, (subject, request) -> subject);
         note("faults " + faults);
         cluster.network().faults((subject, request, answer) -> {
@@ -204,9 +204,9 @@ final class Simulation {
         cluster.network().cut(id(host), id(other));
     }
 
-    private void mend(int host, int other) {
+    private void reconnect(int host, int other) {
         note("mended host " + host + " and " + other);
-        cluster.network().mend(id(host), id(other));
+        cluster.network().reconnect(id(host), id(other));
     }
 
     private void note(String what) {
@@ -264,21 +264,21 @@ final class Simulation {
         hosts.put(host, fresh);
         List<NodeId> seeds =
                 hosts.values().stream().filter(id -> !id.equals(fresh)).toList();
-        insist(
+        retryUntilDone(
                 () -> cluster.node(any(seeds)).log().remove(old),
-                () -> insist(() -> node.log().join(seeds), () -> {
+                () -> retryUntilDone(() -> node.log().join(seeds), () -> {
                     note("host " + host + " votes again");
                     serve(node);
                     troubled.remove(host);
                 }));
     }
 
-    private void insist(Supplier<CompletionStage<Void>> action, Runnable then) {
+    private void retryUntilDone(Supplier<CompletionStage<Void>> action, Runnable then) {
         boolean[] decided = new boolean[1];
         Runnable again = () -> {
             if (!decided[0]) {
                 decided[0] = true;
-                insist(action, then);
+                retryUntilDone(action, then);
             }
         };
         // The node that was asked may be killed and never respond.

@@ -15,7 +15,7 @@ final class SimulationTest {
     private static final long FIRST = Long.getLong("trestle.seed", 1);
 
     @Test
-    void whateverFailsNothingThatWasAnsweredIsLostAndNoJidIsOwnedTwice() {
+    void noAcknowledgedWriteIsLostAndNoJidIsOwnedTwice() {
         List<String> failures = new ArrayList<>();
         int writes = 0;
         for (long seed = FIRST; seed < FIRST + SEEDS && failures.size() < 5; seed++) {

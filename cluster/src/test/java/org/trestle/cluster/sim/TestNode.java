@@ -10,8 +10,8 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.transport.PeerTransport;
 
@@ -23,7 +23,7 @@ public final class TestNode {
     private final ClusterState state = new ClusterState();
     private final StateTables tables;
     private final StateDirectory directory;
-    private final StateNodes nodes;
+    private final NodeCommands nodes;
     private @Nullable ReplicatedLog log;
 
     TestNode(TestCluster cluster, MemberRecord record, SimProcess process, PeerTransport transport) {
@@ -32,7 +32,7 @@ public final class TestNode {
         this.transport = transport;
         this.tables = new StateTables(state, this::log, index -> cluster.everywhere(this, index));
         this.directory = new StateDirectory(state, this::log, this::id, index -> cluster.everywhere(this, index));
-        this.nodes = new StateNodes(this::log);
+        this.nodes = new NodeCommands(this::log);
     }
 
     void log(ReplicatedLog opened) {
@@ -50,8 +50,8 @@ public final class TestNode {
             }
 
             @Override
-            public void settled() {
-                state.settled();
+            public void batchApplied() {
+                state.batchApplied();
             }
 
             @Override
@@ -100,7 +100,7 @@ public final class TestNode {
         return directory;
     }
 
-    public StateNodes nodes() {
+    public NodeCommands nodes() {
         return nodes;
     }
 

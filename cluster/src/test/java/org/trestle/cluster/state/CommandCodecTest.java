@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.utf8;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.utf8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -31,15 +31,15 @@ final class CommandCodecTest {
             new Command.Unbind("alice@x", "phone", "s1"),
             new Command.Attach(A, 5, "cb1.x", "c1"),
             new Command.Detach("cb1.x", "c1"),
-            new Command.NodeUp(Machine.member(A, 1)),
-            new Command.NodeRecovered(Machine.member(A, 1)),
+            new Command.NodeUp(TestMachine.member(A, 1)),
+            new Command.NodeRecovered(TestMachine.member(A, 1)),
             new Command.WriteInEpoch(
                     A, 5, Change.of().put("users", "alice", utf8("key")).build()),
             new Command.NodeLost(A, 5),
             new Command.NodeGone(A),
             new Command.BindFree(new Command.Bind(A, 5, "alice@x", "phone", "s2", new byte[] {1}), "s1"),
             new Command.WriteStaged("a", 300),
-            new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), Machine.B, true));
+            new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), TestMachine.B, true));
 
     @Test
     void everyCommandComesBackAsItWas() throws IOException {
@@ -65,7 +65,7 @@ final class CommandCodecTest {
             }
             assertRejected(Arrays.copyOf(encoded, encoded.length + 1));
         }
-        assertRejected(new byte[Limits.COMMAND_BYTES + 1]);
+        assertRejected(new byte[StateLimits.COMMAND_BYTES + 1]);
     }
 
     @Test
@@ -101,8 +101,8 @@ final class CommandCodecTest {
 
     @Test
     void hugeClaimsTakeNoMemory() throws IOException {
-        assertRejected(header(1, Limits.CHANGE_OPS + 1L));
-        assertRejected(header(1, Limits.CHANGE_OPS));
+        assertRejected(header(1, StateLimits.CHANGE_OPS + 1L));
+        assertRejected(header(1, StateLimits.CHANGE_OPS));
         assertRejected(header(1, Long.MAX_VALUE));
         assertRejected(new byte[] {1, 1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, 0});
     }
@@ -112,35 +112,37 @@ final class CommandCodecTest {
         DataOutputStream out = new DataOutputStream(bytes);
         out.writeByte(CommandCodec.VERSION);
         out.writeByte(kind);
-        Wire.number(out, count);
+        StateEncoding.number(out, count);
         return bytes.toByteArray();
     }
 
     @Test
-    void whatIsTooBigIsRefusedBeforeItIsSent() {
-        refused(Change.of().put("t", "k".repeat(Limits.KEY_BYTES + 1), new byte[0]));
-        refused(Change.of().put("t", "ü".repeat(Limits.KEY_BYTES / 2 + 1), new byte[0]));
+    void oversizedCommandsAreRefusedBeforeSending() {
+        refused(Change.of().put("t", "k".repeat(StateLimits.KEY_BYTES + 1), new byte[0]));
+        refused(Change.of().put("t", "ü".repeat(StateLimits.KEY_BYTES / 2 + 1), new byte[0]));
         refused(Change.of().put("t", "", new byte[0]));
         refused(Change.of().put("t", "\ud800", new byte[0]));
-        refused(Change.of().put("t".repeat(Limits.TABLE_BYTES + 1), "k", new byte[0]));
-        refused(Change.of().put("t", "k", new byte[Limits.VALUE_BYTES + 1]));
+        refused(Change.of().put("t".repeat(StateLimits.TABLE_BYTES + 1), "k", new byte[0]));
+        refused(Change.of().put("t", "k", new byte[StateLimits.VALUE_BYTES + 1]));
         refused(Change.of().put("t", "k", new byte[0], -2));
         Change.Builder many = Change.of();
-        for (int i = 0; i <= Limits.CHANGE_OPS; i++) {
+        for (int i = 0; i <= StateLimits.CHANGE_OPS; i++) {
             many.put("t", "k" + i, new byte[0]);
         }
         refused(many);
-        refused(Change.of().put("t", "1", new byte[Limits.VALUE_BYTES]).put("t", "2", new byte[Limits.VALUE_BYTES]));
+        refused(Change.of()
+                .put("t", "1", new byte[StateLimits.VALUE_BYTES])
+                .put("t", "2", new byte[StateLimits.VALUE_BYTES]));
         CommandCodec.encode(new Command.Write(Change.of()
-                .put("t", "k".repeat(Limits.KEY_BYTES), new byte[Limits.VALUE_BYTES])
+                .put("t", "k".repeat(StateLimits.KEY_BYTES), new byte[StateLimits.VALUE_BYTES])
                 .build()));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> CommandCodec.encode(
-                        new Command.Bind(A, 1, "a", "r", "s", new byte[Limits.ATTRIBUTES_BYTES + 1])));
+                        new Command.Bind(A, 1, "a", "r", "s", new byte[StateLimits.ATTRIBUTES_BYTES + 1])));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> CommandCodec.encode(new Command.Attach(A, 1, "d", "c".repeat(Limits.SESSION_BYTES + 1))));
+                () -> CommandCodec.encode(new Command.Attach(A, 1, "d", "c".repeat(StateLimits.SESSION_BYTES + 1))));
     }
 
     private static void refused(Change.Builder change) {
@@ -170,7 +172,7 @@ final class CommandCodecTest {
     }
 
     @Test
-    void anAnswerThatIsNoneIsARejection() {
+    void aMalformedReplyIsARejection() {
         for (Status status : Status.values()) {
             for (String detail : List.of("", "x", "Zoë")) {
                 Reply reply = new Reply(status, 300, detail);

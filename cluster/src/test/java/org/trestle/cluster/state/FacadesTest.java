@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
-import static org.trestle.cluster.state.Machine.utf8;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
+import static org.trestle.cluster.state.TestMachine.utf8;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -33,11 +33,11 @@ final class FacadesTest {
     private final LocalLog log = new LocalLog(A, state);
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
     private final StateTables tables = new StateTables(state, () -> log, this::everywhere);
-    private final StateNodes nodes = new StateNodes(() -> log);
+    private final NodeCommands nodes = new NodeCommands(() -> log);
     private final StateDirectory directory = new StateDirectory(state, () -> log, () -> A, this::everywhere);
 
     FacadesTest() {
-        nodes.up(Machine.member(A, 1));
+        nodes.up(TestMachine.member(A, 1));
     }
 
     private CompletionStage<Void> everywhere(long index) {
@@ -47,10 +47,10 @@ final class FacadesTest {
     }
 
     @Test
-    void whoeverWantsMayWaitUntilTheOthersHaveAChange() {
+    void aCallerCanWaitUntilAllNodesApplyAChange() {
         now(tables.commit(Change.of().put("users", "a", utf8("1")).build()));
         assertTrue(waiting.isEmpty(), "a change by itself waits for nobody");
-        CompletableFuture<Void> known = tables.everywhere().toCompletableFuture();
+        CompletableFuture<Void> known = tables.awaitAppliedEverywhere().toCompletableFuture();
         assertFalse(known.isDone());
         waiting.get(0).complete(null);
         assertTrue(known.isDone());
@@ -76,7 +76,8 @@ final class FacadesTest {
     void anImpossibleChangeIsRefusedBeforeItIsSent() {
         Change twice = Change.of().put("t", "k", NONE).delete("t", "k").build();
         assertThrows(IllegalArgumentException.class, () -> tables.commit(twice));
-        Change big = Change.of().put("t", "k", new byte[Limits.VALUE_BYTES + 1]).build();
+        Change big =
+                Change.of().put("t", "k", new byte[StateLimits.VALUE_BYTES + 1]).build();
         assertThrows(IllegalArgumentException.class, () -> tables.commit(big));
         assertThrows(IllegalArgumentException.class, () -> directory.bind("", "r", "s", NONE));
         assertEquals(1, state.appliedIndex());
@@ -94,7 +95,7 @@ final class FacadesTest {
     }
 
     @Test
-    void aWatcherIsToldUntilItStops() {
+    void aWatcherIsNotifiedUntilItIsClosed() {
         List<String> seen = new ArrayList<>();
         var watching = tables.watch("users", (before, after) -> seen.add(before + " " + (after != null)));
         tables.commit(
@@ -121,16 +122,16 @@ final class FacadesTest {
     }
 
     @Test
-    void whoseSessionABindEndsIsWaitedForInAnyCase() {
+    void aBindAlwaysWaitsForThePreviousOwner() {
         List<NodeId> owners = new ArrayList<>();
-        StateDirectory strict = new StateDirectory(state, () -> log, () -> A, new Everywhere() {
+        StateDirectory strict = new StateDirectory(state, () -> log, () -> A, new ApplyBarrier() {
             @Override
-            public CompletionStage<Void> everywhere(long index) {
+            public CompletionStage<Void> awaitAppliedEverywhere(long index) {
                 return CompletableFuture.completedFuture(null);
             }
 
             @Override
-            public CompletionStage<Void> everywhere(long index, NodeId owner) {
+            public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
                 owners.add(owner);
                 return CompletableFuture.completedFuture(null);
             }
@@ -165,7 +166,7 @@ final class FacadesTest {
     }
 
     @Test
-    void aClaimThatFailedOnTheWayIsGivenBack() {
+    void aClaimThatFailsInFlightIsReleased() {
         CompletionStage<Binding> bind = directory.bind("a@x", "r", "s1", NONE);
         CompletionStage<Attachment> attach = directory.attach("cb1.x", "c1");
         waiting.forEach(
@@ -177,7 +178,7 @@ final class FacadesTest {
     }
 
     @Test
-    void aClaimThatArrivesAfterItFailedIsGivenBack() {
+    void aClaimThatIsAppliedAfterFailingIsReleased() {
         log.refuse("no answer in time");
         assertUnavailable(directory.bind("a@x", "r", "s1", NONE));
         assertUnavailable(directory.attach("cb1.x", "c1"));
@@ -191,14 +192,15 @@ final class FacadesTest {
 
     @Test
     void entriesAboutNodesHaveTypedAnswers() {
-        assertTrue(now(nodes.up(Machine.member(B, 2))).done());
+        assertTrue(now(nodes.up(TestMachine.member(B, 2))).done());
         assertEquals(
-                StateNodes.Verdict.ADDRESS_TAKEN,
-                now(nodes.up(Machine.member(B, 1))).verdict());
-        assertEquals(StateNodes.Verdict.NOTHING, now(nodes.lost(B, 77)).verdict());
-        assertEquals(StateNodes.Verdict.DONE, now(nodes.gone(B)).verdict());
+                NodeCommands.Verdict.ADDRESS_TAKEN,
+                now(nodes.up(TestMachine.member(B, 1))).verdict());
+        assertEquals(NodeCommands.Verdict.NOTHING, now(nodes.lost(B, 77)).verdict());
+        assertEquals(NodeCommands.Verdict.DONE, now(nodes.gone(B)).verdict());
         assertEquals(
-                StateNodes.Verdict.REMOVED, now(nodes.up(Machine.member(B, 2))).verdict());
+                NodeCommands.Verdict.REMOVED,
+                now(nodes.up(TestMachine.member(B, 2))).verdict());
     }
 
     private static <T> T now(CompletionStage<T> stage) {

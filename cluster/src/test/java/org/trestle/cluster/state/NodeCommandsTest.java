@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
-import static org.trestle.cluster.state.Machine.C;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
+import static org.trestle.cluster.state.TestMachine.C;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
 final class NodeCommandsTest {
-    private final Machine machine = Machine.withTwoNodes();
+    private final TestMachine machine = TestMachine.withTwoNodes();
     private final ClusterState state = machine.state;
     private final NodeEpochs epochs = state.epochs();
 
@@ -26,8 +26,8 @@ final class NodeCommandsTest {
         assertEquals(0, epochs.epoch(C));
         assertTrue(epochs.up(A));
         assertFalse(epochs.up(C));
-        assertEquals(List.of(Machine.member(A, 1), Machine.member(B, 2)), state.members());
-        assertEquals(Machine.member(A, 1), state.member(A));
+        assertEquals(List.of(TestMachine.member(A, 1), TestMachine.member(B, 2)), state.members());
+        assertEquals(TestMachine.member(A, 1), state.member(A));
         assertNull(state.member(C));
     }
 
@@ -36,7 +36,7 @@ final class NodeCommandsTest {
         machine.bind(A, "phone", "s1");
         machine.bind(B, "desk", "s2");
         machine.attach(A, "c1");
-        Journal journal = Journal.of(state);
+        EventRecorder journal = EventRecorder.of(state);
         assertEquals(6, machine.up(A, 9).index());
         assertEquals(
                 List.of("entries of " + A + " ended", "unbound s1 NODE_LOST", "detached c1 NODE_LOST", "up node9 6"),
@@ -52,7 +52,7 @@ final class NodeCommandsTest {
         machine.bind(A, "desk", "s2");
         machine.attach(A, "c1");
         machine.attach(B, "c2");
-        Journal journal = Journal.of(state);
+        EventRecorder journal = EventRecorder.of(state);
         state.listen(new Directory.Listener() {
             @Override
             public void nodeLost(NodeId node) {
@@ -76,7 +76,7 @@ final class NodeCommandsTest {
     @Test
     void lostIsForTheCurrentEpochOnly() {
         machine.up(A, 1);
-        Journal journal = Journal.of(state);
+        EventRecorder journal = EventRecorder.of(state);
         assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(A, 1)), "that epoch is over");
         assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(C, 0)), "never seen");
         assertEquals(Status.APPLIED, machine.status(new Command.NodeLost(A, 3)));
@@ -101,12 +101,12 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void goneIsForEver() {
+    void removalIsPermanent() {
         machine.bind(A, "phone", "s1");
-        Journal journal = Journal.of(state);
+        EventRecorder journal = EventRecorder.of(state);
         assertEquals(Status.APPLIED, machine.status(new Command.NodeGone(A)));
         assertEquals(List.of("entries of " + A + " ended", "unbound s1 NODE_LOST", "gone " + A), journal.take());
-        assertEquals(List.of(Machine.member(B, 2)), state.members());
+        assertEquals(List.of(TestMachine.member(B, 2)), state.members());
         assertEquals(Status.NOTHING, machine.status(new Command.NodeGone(A)));
         assertEquals(Status.REMOVED, machine.up(A, 1).status());
         assertEquals(Status.APPLIED, machine.status(new Command.NodeGone(C)), "not known yet");
@@ -115,15 +115,15 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void oneMemberAnAddress() {
+    void anAddressBelongsToOneMember() {
         Reply taken = machine.up(C, 1);
         assertEquals(Status.ADDRESS_TAKEN, taken.status(), "its holder is up");
         assertEquals(A.value(), taken.detail());
         machine.status(new Command.NodeLost(A, 1));
-        Journal journal = Journal.of(state);
+        EventRecorder journal = EventRecorder.of(state);
         assertEquals(Status.APPLIED, machine.up(C, 1).status());
         assertEquals(List.of("gone " + A, "up node1 5"), journal.take());
-        assertEquals(List.of(Machine.member(C, 1), Machine.member(B, 2)), state.members());
+        assertEquals(List.of(TestMachine.member(C, 1), TestMachine.member(B, 2)), state.members());
         assertEquals(Status.REMOVED, machine.up(A, 1).status(), "whom it replaced stays away");
     }
 
@@ -147,13 +147,13 @@ final class NodeCommandsTest {
 
     @Test
     void membersAndRemovedOnesAreLimited() {
-        Machine full = new Machine();
-        for (int i = 0; i < Limits.MEMBERS; i++) {
+        TestMachine full = new TestMachine();
+        for (int i = 0; i < StateLimits.MEMBERS; i++) {
             assertEquals(Status.APPLIED, full.up(node(i), i).status());
         }
         assertEquals(Status.REJECTED, full.up(node(999), 999).status());
         assertEquals(Status.APPLIED, full.up(node(5), 5).status(), "a member may come up again");
-        for (int i = 1000; i < 1000 + Limits.REMOVED + 5; i++) {
+        for (int i = 1000; i < 1000 + StateLimits.REMOVED + 5; i++) {
             full.apply(new Command.NodeGone(node(i)));
         }
         full.apply(new Command.NodeGone(node(0)));

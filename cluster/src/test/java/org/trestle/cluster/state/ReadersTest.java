@@ -2,9 +2,9 @@ package org.trestle.cluster.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
-import static org.trestle.cluster.state.Machine.utf8;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
+import static org.trestle.cluster.state.TestMachine.utf8;
 
 import java.util.Arrays;
 import java.util.List;
@@ -21,7 +21,7 @@ import org.trestle.cluster.api.Row;
 final class ReadersTest {
     private static final int ENTRIES = 20_000;
 
-    private final Machine machine = Machine.withTwoNodes();
+    private final TestMachine machine = TestMachine.withTwoNodes();
     private final AtomicBoolean done = new AtomicBoolean();
     private final AtomicReference<@Nullable String> wrong = new AtomicReference<>();
 

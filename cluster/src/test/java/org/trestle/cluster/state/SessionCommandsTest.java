@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,9 +16,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.Reply.Status;
 
 final class SessionCommandsTest {
-    private final Machine machine = Machine.withTwoNodes();
+    private final TestMachine machine = TestMachine.withTwoNodes();
     private final SessionView sessions = machine.state.sessions();
-    private final Journal journal = Journal.of(machine.state);
+    private final EventRecorder journal = EventRecorder.of(machine.state);
 
     @Test
     void bindOwnsAFullJid() {
@@ -46,7 +46,7 @@ final class SessionCommandsTest {
     }
 
     @Test
-    void aClaimThatTakesNobodysPlaceIsRefusedWhenSomebodyIsThere() {
+    void bindFreeFailsIfTheJidIsInUse() {
         assertEquals(Status.APPLIED, free(A, 1, "s1", "s1"));
         assertEquals(Status.CONFLICT, free(B, 2, "s2", "s2"));
         assertEquals(Status.CONFLICT, free(B, 2, "s2", "s0"));
@@ -112,12 +112,12 @@ final class SessionCommandsTest {
 
     @Test
     void resourcesAndConnectionsAreLimited() {
-        for (int i = 0; i < Limits.RESOURCES; i++) {
+        for (int i = 0; i < StateLimits.RESOURCES; i++) {
             assertEquals(Status.APPLIED, machine.bind(A, "r" + i, "s" + i));
         }
         assertEquals(Status.REJECTED, machine.bind(A, "one", "more"));
         assertEquals(Status.APPLIED, machine.bind(B, "r7", "takes the place of another"));
-        for (int i = 0; i < Limits.CONNECTIONS; i++) {
+        for (int i = 0; i < StateLimits.CONNECTIONS; i++) {
             assertEquals(Status.APPLIED, machine.attach(A, "c" + i));
         }
         assertEquals(Status.REJECTED, machine.attach(A, "one more"));
@@ -125,14 +125,14 @@ final class SessionCommandsTest {
 
     @Test
     void aListenerThatFailsDoesNotStopTheOthers() {
-        Machine other = Machine.withTwoNodes();
+        TestMachine other = TestMachine.withTwoNodes();
         other.state.listen(new Directory.Listener() {
             @Override
             public void bound(Binding binding) {
                 throw new IllegalStateException("as wanted by the test");
             }
         });
-        Journal after = Journal.of(other.state);
+        EventRecorder after = EventRecorder.of(other.state);
         assertEquals(Status.APPLIED, other.bind(A, "phone", "s1"));
         assertEquals(Status.APPLIED, other.bind(A, "desk", "s2"));
         assertEquals(List.of("bound s1", "bound s2"), after.take());

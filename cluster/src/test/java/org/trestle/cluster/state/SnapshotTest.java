@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
-import static org.trestle.cluster.state.Machine.C;
-import static org.trestle.cluster.state.Machine.utf8;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
+import static org.trestle.cluster.state.TestMachine.C;
+import static org.trestle.cluster.state.TestMachine.utf8;
 
 import java.io.IOException;
 import java.util.Arrays;
@@ -19,8 +19,8 @@ import org.trestle.cluster.sim.Property;
 
 final class SnapshotTest {
 
-    private static Machine full() {
-        Machine machine = Machine.withTwoNodes();
+    private static TestMachine full() {
+        TestMachine machine = TestMachine.withTwoNodes();
         machine.put("alice", "1");
         machine.put("bob", "1");
         machine.apply(
@@ -35,11 +35,11 @@ final class SnapshotTest {
 
     @Test
     void equalStatesGiveEqualBytes() throws IOException {
-        Machine one = full();
-        byte[] snapshot = Machine.snapshot(one.state);
+        TestMachine one = full();
+        byte[] snapshot = TestMachine.snapshot(one.state);
         ClusterState other = new ClusterState();
-        Machine.restore(other, 10, snapshot);
-        assertArrayEquals(snapshot, Machine.snapshot(other));
+        TestMachine.restore(other, 10, snapshot);
+        assertArrayEquals(snapshot, TestMachine.snapshot(other));
         assertEquals(one.state.digest(), other.digest());
         assertEquals(10, other.appliedIndex());
         assertEquals(one.state.members(), other.members());
@@ -51,15 +51,15 @@ final class SnapshotTest {
     }
 
     @Test
-    void aStateGoesOnFromASnapshotAsTheOriginalDoes() throws IOException {
-        Machine one = full();
+    void aRestoredStateBehavesLikeTheOriginal() throws IOException {
+        TestMachine one = full();
         ClusterState other = new ClusterState();
-        Machine.restore(other, 10, Machine.snapshot(one.state));
+        TestMachine.restore(other, 10, TestMachine.snapshot(one.state));
         List<Command> more = List.of(
                 new Command.Unbind("alice@x", "phone", "s1"),
                 new Command.NodeLost(B, 2),
-                new Command.NodeUp(Machine.member(C, 3)),
-                new Command.NodeUp(Machine.member(B, 2)),
+                new Command.NodeUp(TestMachine.member(C, 3)),
+                new Command.NodeUp(TestMachine.member(B, 2)),
                 new Command.Bind(B, 14, "bob@x", "r", "s9", new byte[0]));
         long index = 10;
         for (Command command : more) {
@@ -71,10 +71,10 @@ final class SnapshotTest {
     }
 
     @Test
-    void aSnapshotIsToldAsTheDifferencesItMakes() throws IOException {
-        Machine behind = full();
-        Journal journal = Journal.of(behind.state);
-        Machine ahead = full();
+    void aSnapshotIsReportedAsItsDifferences() throws IOException {
+        TestMachine behind = full();
+        EventRecorder journal = EventRecorder.of(behind.state);
+        TestMachine ahead = full();
         ahead.put("alice", "2");
         ahead.apply(new Command.Write(Change.of().delete("users", "bob").build()));
         ahead.put("carol", "1");
@@ -84,7 +84,7 @@ final class SnapshotTest {
         ahead.bind(A, "tablet", "s4");
         ahead.attach(A, "c3");
         ahead.apply(new Command.Detach("cb1.x", "c1"));
-        Machine.restore(behind.state, 19, Machine.snapshot(ahead.state));
+        TestMachine.restore(behind.state, 19, TestMachine.snapshot(ahead.state));
         assertEquals(
                 List.of(
                         "row bob=1 -> -",
@@ -100,19 +100,19 @@ final class SnapshotTest {
                         "attached c3",
                         "lost node2 15"),
                 journal.take());
-        Machine.restore(behind.state, 19, Machine.snapshot(ahead.state));
+        TestMachine.restore(behind.state, 19, TestMachine.snapshot(ahead.state));
         assertEquals(List.of(), journal.take(), "the same again is no difference");
     }
 
     @Test
-    void aSessionThatWasReplacedMeanwhileIsToldSo() throws IOException {
-        Machine behind = full();
-        Journal journal = Journal.of(behind.state);
-        Machine ahead = full();
+    void aReplacedSessionIsReportedAsReplaced() throws IOException {
+        TestMachine behind = full();
+        EventRecorder journal = EventRecorder.of(behind.state);
+        TestMachine ahead = full();
         ahead.bind(B, "phone", "s5");
         ahead.up(B, 7);
         ahead.bind(A, "phone", "s6");
-        Machine.restore(behind.state, 13, Machine.snapshot(ahead.state));
+        TestMachine.restore(behind.state, 13, TestMachine.snapshot(ahead.state));
         assertEquals(
                 List.of(
                         "entries of " + B + " ended",
@@ -125,9 +125,9 @@ final class SnapshotTest {
     }
 
     @Test
-    void forgettingEverythingIsToldToo() {
-        Machine machine = full();
-        Journal journal = Journal.of(machine.state);
+    void aResetNotifiesListeners() {
+        TestMachine machine = full();
+        EventRecorder journal = EventRecorder.of(machine.state);
         machine.state.reset();
         assertEquals(
                 List.of(
@@ -148,16 +148,16 @@ final class SnapshotTest {
 
     @Test
     void aDamagedSnapshotChangesNothing() throws IOException {
-        byte[] snapshot = Machine.snapshot(full().state);
+        byte[] snapshot = TestMachine.snapshot(full().state);
         ClusterState state = full().state;
         String digest = state.digest();
         for (int length = 0; length < snapshot.length; length++) {
             byte[] cut = Arrays.copyOf(snapshot, length);
-            assertThrows(IOException.class, () -> Machine.restore(state, 20, cut));
+            assertThrows(IOException.class, () -> TestMachine.restore(state, 20, cut));
         }
         byte[] newer = snapshot.clone();
         newer[0] = 2;
-        IOException refusal = assertThrows(IOException.class, () -> Machine.restore(state, 20, newer));
+        IOException refusal = assertThrows(IOException.class, () -> TestMachine.restore(state, 20, newer));
         assertEquals(
                 "snapshot version 2, this node knows 1: run the version of Trestle that wrote it, or a newer one",
                 refusal.getMessage());
@@ -167,10 +167,10 @@ final class SnapshotTest {
 
     @Test
     void noBytesMakeRestoringThrowAnythingElse() throws IOException {
-        byte[] snapshot = Machine.snapshot(full().state);
+        byte[] snapshot = TestMachine.snapshot(full().state);
         Property.forAll(1, 5_000, random -> damaged(snapshot, random), bytes -> {
             try {
-                Machine.restore(new ClusterState(), 1, bytes);
+                TestMachine.restore(new ClusterState(), 1, bytes);
             } catch (IOException asItShould) {
                 assertNotEquals(null, asItShould);
             }

@@ -3,8 +3,8 @@ package org.trestle.cluster.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.cluster.state.Machine.A;
-import static org.trestle.cluster.state.Machine.B;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,10 +22,10 @@ final class StateBudgetTest {
     private static final String MESSAGES = "of-account.offline";
     private static final int BIG = 100_000;
 
-    private final Machine machine = Machine.withTwoNodes();
+    private final TestMachine machine = TestMachine.withTwoNodes();
 
-    private void bears(NodeId node, long bytes) {
-        Change change = machine.state.bears(node, bytes);
+    private void recordLimit(NodeId node, long bytes) {
+        Change change = machine.state.memberRowsChange(node, bytes);
         assertEquals(Status.APPLIED, machine.status(new Command.Write(java.util.Objects.requireNonNull(change))));
     }
 
@@ -44,13 +44,13 @@ final class StateBudgetTest {
     }
 
     @Test
-    void theLeastThatAMemberBearsCountsOnceAllHaveSaidIt() {
-        bears(A, 50 << 20);
+    void theSmallestLimitAppliesOnceAllAreRecorded() {
+        recordLimit(A, 50 << 20);
         assertEquals(0, machine.state.use().limit());
         for (int i = 0; i < 600; i++) {
             assertEquals(Status.APPLIED, put(MESSAGES, "u" + i + "/1", BIG).status());
         }
-        bears(B, 20 << 20);
+        recordLimit(B, 20 << 20);
         assertEquals(20 << 20, machine.state.use().limit());
         Reply full = put(MESSAGES, "another/1", BIG);
         assertEquals(Status.FULL, full.status());
@@ -61,8 +61,8 @@ final class StateBudgetTest {
 
     @Test
     void messagesLeaveRoomForAccountsAndAccountsForSettings() {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         int messages = fill(MESSAGES, "u%s/1");
         int accounts = fill("users", "u%s");
         assertEquals(261, messages, "half of it");
@@ -84,8 +84,8 @@ final class StateBudgetTest {
 
     @Test
     void fullRoomsRefuseNoCommandOfAnOperator() {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         List<Resource> refusals = new ArrayList<>();
         machine.state.budget().onRefusal(refusals::add);
 
@@ -101,8 +101,8 @@ final class StateBudgetTest {
 
     @Test
     void roomsKeepTheirGuaranteeWhenEverythingElseIsFull() {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         fill("users", "u%s");
 
         assertEquals(26, fill("rooms", "room%s"));
@@ -110,8 +110,8 @@ final class StateBudgetTest {
 
     @Test
     void guestsAndDeliveryClaimsAreNotChargedToTheSettings() {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         for (int i = 0; i < 60; i++) {
             assertEquals(
                     Status.APPLIED, put("of-account.standing", "u" + i, BIG).status());
@@ -125,26 +125,26 @@ final class StateBudgetTest {
 
     @Test
     void roomsAreChargedToTheSettingsWhileAMemberHasAnOlderLevel() throws IOException {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         machine.apply(new Command.Write(Change.of()
-                .put(StateBudget.TABLE, Levels.key(B), new byte[] {'4'})
+                .put(StateBudget.TABLE, FeatureLevel.key(B), new byte[] {'4'})
                 .build()));
 
         assertEquals(52, fill("rooms", "room%s"), "a tenth of the budget, as the older member decides");
         assertEquals(Status.FULL, put("callbridges", "cb1", BIG).status());
         ClusterState restored = new ClusterState();
-        Machine.restore(restored, 1_000, Machine.snapshot(machine.state));
+        TestMachine.restore(restored, 1_000, TestMachine.snapshot(machine.state));
         assertEquals(machine.state.use(), restored.use());
 
-        bears(B, 50 << 20);
+        recordLimit(B, 50 << 20);
         assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
     }
 
     @Test
     void aShareAdmitsConsumersByPriority() {
-        bears(A, 50 << 20);
-        bears(B, 50 << 20);
+        recordLimit(A, 50 << 20);
+        recordLimit(B, 50 << 20);
         for (int i = 0; i < 400; i++) {
             put("users", "u" + i, BIG);
         }
@@ -155,8 +155,8 @@ final class StateBudgetTest {
 
     @Test
     void noAccountTakesAllTheRoom() {
-        bears(A, 100 << 20);
-        bears(B, 100 << 20);
+        recordLimit(A, 100 << 20);
+        recordLimit(B, 100 << 20);
         int kept = fill(MESSAGES, "greedy/%s");
         assertEquals(65, kept);
         Reply full = put("of-account.rosters", "greedy", BIG);
@@ -179,24 +179,24 @@ final class StateBudgetTest {
 
     @Test
     void aNodeThatCameByASnapshotDecidesAlike() throws IOException {
-        bears(A, 20 << 20);
-        bears(B, 20 << 20);
+        recordLimit(A, 20 << 20);
+        recordLimit(B, 20 << 20);
         fill(MESSAGES, "u%s/1");
         machine.bind(A, "phone", "s1");
         ClusterState other = new ClusterState();
-        Machine.restore(other, 1_000, Machine.snapshot(machine.state));
+        TestMachine.restore(other, 1_000, TestMachine.snapshot(machine.state));
         assertEquals(machine.state.use(), other.use());
     }
 
     @Test
-    void aStateThatIsTooBigForANodeSaysHowMuchItWants() throws IOException {
+    void anOversizedStateReportsTheRequiredHeap() throws IOException {
         for (int i = 0; i < 800; i++) {
             put(MESSAGES, "u" + i + "/1", BIG);
         }
         ClusterState small = new ClusterState(100L << 20);
-        byte[] snapshot = Machine.snapshot(machine.state);
+        byte[] snapshot = TestMachine.snapshot(machine.state);
         IOException refusal = org.junit.jupiter.api.Assertions.assertThrows(
-                IOException.class, () -> Machine.restore(small, 1_000, snapshot));
+                IOException.class, () -> TestMachine.restore(small, 1_000, snapshot));
         assertEquals(
                 "the replicated state takes 76 MiB of memory, and this node may use 100 MiB for everything: "
                         + "start it with TRESTLE_JAVA_OPTS=-Xmx207m or more",

@@ -3,7 +3,7 @@ package org.trestle.cluster.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.cluster.state.Machine.utf8;
+import static org.trestle.cluster.state.TestMachine.utf8;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,9 +12,9 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.state.Reply.Status;
 
 final class TableCommandsTest {
-    private final Machine machine = new Machine();
+    private final TestMachine machine = new TestMachine();
     private final ClusterState state = machine.state;
-    private final Journal journal = Journal.of(state);
+    private final EventRecorder journal = EventRecorder.of(state);
 
     @Test
     void aRowHasTheIndexOfItsLastWriteAsVersion() {
@@ -76,7 +76,7 @@ final class TableCommandsTest {
     @Test
     void tablesAreLimited() {
         Change.Builder many = Change.of();
-        for (int i = 0; i < Limits.TABLES; i++) {
+        for (int i = 0; i < StateLimits.TABLES; i++) {
             many.put("table" + i, "k", utf8("v"));
         }
         assertEquals(Status.APPLIED, machine.status(write(many)));

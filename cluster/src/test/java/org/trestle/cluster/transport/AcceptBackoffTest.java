@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class AcceptBackoffTest {
 
     @Test
-    void thePortRestsAndThenTriesAgain() {
+    void thePortPausesAndThenRetries() {
         EmbeddedChannel port = new EmbeddedChannel(new AcceptBackoff());
         port.freezeTime();
         for (int round = 0; round < 3; round++) {

@@ -35,7 +35,7 @@ final class ConnectionRefusedTest {
     }
 
     @Test
-    void takesNothingElseForOne() {
+    void otherErrorsAreNotRefusals() {
         assertFalse(ConnectionRefused.is(
                 new ConnectException("connect(..) failed with error(-99): Cannot assign requested address, refused")));
         assertFalse(ConnectionRefused.is(new ConnectTimeoutException("connection refused")));

@@ -22,7 +22,7 @@ final class FrameDecoderTest {
         int heard;
 
         @Override
-        public void heard() {
+        public void bytesReceived() {
             heard++;
         }
 
@@ -109,7 +109,7 @@ final class FrameDecoderTest {
     }
 
     @Test
-    void refusesUnknownKindsAndSubjectsThatAreNone() {
+    void refusesUnknownKindsAndInvalidSubjects() {
         byte[] good = frame(FrameKind.TELL, "bus", 0, "body");
         for (int kind : new int[] {0, 6, 127, 255}) {
             fault(good, 4, kind, "unknown kind " + kind);
@@ -152,7 +152,7 @@ final class FrameDecoderTest {
     }
 
     @Test
-    void remembersOnlySoManySubjects() {
+    void theSubjectCacheIsBounded() {
         for (int i = 0; i < 1_000; i++) {
             feed(frame(FrameKind.TELL, "subject-" + i, 0, ""));
         }

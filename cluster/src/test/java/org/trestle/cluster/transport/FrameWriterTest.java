@@ -78,7 +78,7 @@ final class FrameWriterTest {
         List<Long> ids = new ArrayList<>();
         EmbeddedChannel reader = new EmbeddedChannel(new FrameDecoder(1 << 20, new FrameSink() {
             @Override
-            public void heard() {}
+            public void bytesReceived() {}
 
             @Override
             public void frame(FrameKind kind, String subject, long id, ByteBuf body) {

@@ -40,7 +40,7 @@ final class GreetingTest {
     private SSLSocket greet(int... bytes) throws Exception {
         TransportIdentity identity = mesh.identity(B);
         TlsCredential credential = new TlsCredential(identity.key(), List.of(identity.certificate()));
-        SSLSocket socket = (SSLSocket) PeerTls.context(credential, StrangersTest.ANYBODY)
+        SSLSocket socket = (SSLSocket) PeerTls.context(credential, UntrustedPeersTest.ANYBODY)
                 .getSocketFactory()
                 .createSocket("127.0.0.1", a.port());
         socket.setSoTimeout(60_000);
@@ -75,7 +75,7 @@ final class GreetingTest {
     }
 
     @Test
-    void releasesThatHaveNoVersionInCommonAreToldSo() throws Exception {
+    void releasesWithoutACommonVersionAreRefused() throws Exception {
         try (SSLSocket later = greet(Frames.VERSION + 7, REQUESTS, Frames.VERSION + 1)) {
             assertEquals(Frames.VERSION, version(later));
             assertEquals(-1, later.getInputStream().read());
@@ -86,7 +86,7 @@ final class GreetingTest {
             assertEquals(-1, first.getInputStream().read());
         }
         assertEquals(2, mesh.rejected(TransportMeters.Reason.MALFORMED));
-        String words = Frames.foreign(1);
+        String words = Frames.incompatibleMessage(1);
         assertTrue(words.contains("version 1") && words.contains("stop all nodes"), words);
     }
 }

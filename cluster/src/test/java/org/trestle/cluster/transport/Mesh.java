@@ -67,10 +67,10 @@ final class Mesh implements AutoCloseable {
     void introduce() {
         Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
         nodes.forEach((node, transport) -> book.put(node, address(transport)));
-        CompletableFuture<Void> told = new CompletableFuture<>();
-        group.forEach(loop -> loop.execute(told::join));
+        CompletableFuture<Void> received = new CompletableFuture<>();
+        group.forEach(loop -> loop.execute(received::join));
         nodes.values().forEach(transport -> transport.addresses(book));
-        told.complete(null);
+        received.complete(null);
     }
 
     static NodeAddress address(NettyTransport transport) {

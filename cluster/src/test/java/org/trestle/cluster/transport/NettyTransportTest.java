@@ -140,7 +140,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void saysAtOnceThatNobodyListens() throws Exception {
+    void reportsARefusedConnectionImmediately() throws Exception {
         NettyTransport a = mesh.open(A);
         int free;
         try (ServerSocket socket = new ServerSocket(0)) {
@@ -155,7 +155,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void doesNotSpeakToWhoIsNotInTheBook() throws Exception {
+    void doesNotContactNodesOutsideTheAddressBook() throws Exception {
         NettyTransport a = mesh.open(A);
         PeerException why = failure(a.request(B, "echo", new byte[0], LONG));
         assertEquals(Kind.UNREACHABLE, why.kind());
@@ -163,7 +163,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void isNotListenedToByWhoHasItNotInTheBook() throws Exception {
+    void isRejectedByAPeerThatDoesNotListIt() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         b.handle("echo", NettyTransportTest::echo);
@@ -176,7 +176,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void failsWhatIsOpenWhenThePeerGoesAndAsksAgainWhenItIsBack() throws Exception {
+    void failsPendingRequestsOnDisconnectAndReconnects() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         CompletableFuture<Void> asked = new CompletableFuture<>();
@@ -206,7 +206,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void followsAPeerToAnotherAddressAndLeavesWhoIsRemoved() throws Exception {
+    void followsAddressChangesAndRemovals() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         b.handle("echo", NettyTransportTest::echo);
@@ -243,7 +243,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void namesThePortThatItCannotOpenAndTheCure() throws Exception {
+    void aBindFailureNamesThePortAndTheRemedy() throws Exception {
         try (ServerSocket taken = new ServerSocket(0)) {
             NettyTransport a = new NettyTransport(
                     mesh.identity(A), mesh.group, mesh.timers, TransportLimits.defaults(), mesh.meters());

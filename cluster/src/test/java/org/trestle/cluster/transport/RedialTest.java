@@ -25,7 +25,7 @@ import org.trestle.cluster.transport.PeerException.Kind;
 final class RedialTest {
     private static final TransportLimits LIMITS = TransportLimits.defaults();
     private final Mesh mesh = new Mesh();
-    private final HandTimers time = new HandTimers();
+    private final RecordingTimers time = new RecordingTimers();
 
     @AfterEach
     void close() throws Exception {
@@ -80,7 +80,8 @@ final class RedialTest {
             // The clock is stopped, so no backoff ends. Each request must still trigger its own connection attempt.
             assertEquals(
                     Kind.REFUSED,
-                    failure(link.ask("s", new byte[0], Duration.ofSeconds(1))).kind());
+                    failure(link.submit("s", new byte[0], Duration.ofSeconds(1)))
+                            .kind());
         }
         for (int i = 0; i < 5; i++) {
             assertEquals(1L, refused.poll(Mesh.SECONDS, TimeUnit.SECONDS), "all at the same instant");
@@ -113,14 +114,14 @@ final class RedialTest {
     void doesNotTakeAnUnsentRequestForASentOne() throws Exception {
         try (ServerSocket silent = new ServerSocket(0)) {
             RequestLink link = link(silent.getLocalPort(), mesh.identity(A));
-            CompletionStage<byte[]> answer = link.ask("s", new byte[0], Duration.ofMillis(200));
+            CompletionStage<byte[]> answer = link.submit("s", new byte[0], Duration.ofMillis(200));
             while (!time.delays.take().equals(Duration.ofMillis(200))) {
                 continue;
             }
             time.advance(Duration.ofMillis(200));
             PeerException why = failure(answer);
             assertEquals(Kind.UNREACHABLE, why.kind(), "it was never sent");
-            CompletionStage<byte[]> second = link.ask("s", new byte[0], Duration.ofSeconds(60));
+            CompletionStage<byte[]> second = link.submit("s", new byte[0], Duration.ofSeconds(60));
             while (!time.delays.take().equals(Duration.ofSeconds(60))) {
                 continue;
             }

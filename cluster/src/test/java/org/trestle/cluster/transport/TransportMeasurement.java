@@ -109,7 +109,7 @@ public final class TransportMeasurement {
     private static void tells(NettyTransport a, NettyTransport b, EventLoop loop, int count, int size, int perTurn)
             throws Exception {
         CountDownLatch done = new CountDownLatch(count);
-        b.onTold("bus", (from, body) -> done.countDown());
+        b.onMessage("bus", (from, body) -> done.countDown());
         AtomicInteger left = new AtomicInteger(count);
         byte[] bytes = new byte[size];
         CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -131,7 +131,7 @@ public final class TransportMeasurement {
                         a.onWritable(Mesh.B, this);
                         return;
                     }
-                    if (a.tell(
+                    if (a.send(
                             Mesh.B,
                             "bus",
                             PooledByteBufAllocator.DEFAULT.buffer(size).writeBytes(bytes))) {

@@ -5,12 +5,12 @@ package org.trestle.auth.accounts;
  *
  * @param jid the normalised bare JID
  * @param admin whether it may administer the server
- * @param standing whether it is disabled, and when it expires
+ * @param status whether it is disabled, and when it expires
  */
-public record Account(String jid, boolean admin, Standing standing) {
+public record Account(String jid, boolean admin, AccountStatus status) {
 
     /** Creates an enabled account that never expires. */
     public Account(String jid, boolean admin) {
-        this(jid, admin, Standing.ORDINARY);
+        this(jid, admin, AccountStatus.DEFAULT);
     }
 }

@@ -1,23 +1,23 @@
 package org.trestle.auth.accounts;
 
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 
 /** An account command failed. The message says what failed, why, and which command to run next. */
 public final class AccountException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private final Obstacle obstacle;
+    private final ErrorCategory category;
 
     public AccountException(String message) {
-        this(Obstacle.INVALID, message);
+        this(ErrorCategory.INVALID, message);
     }
 
-    public AccountException(Obstacle obstacle, String message) {
+    public AccountException(ErrorCategory category, String message) {
         super(message);
-        this.obstacle = obstacle;
+        this.category = category;
     }
 
-    public Obstacle obstacle() {
-        return obstacle;
+    public ErrorCategory category() {
+        return category;
     }
 }

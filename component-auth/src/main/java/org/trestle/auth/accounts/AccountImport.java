@@ -26,15 +26,15 @@ import org.trestle.cluster.api.Tables;
  * processors. The import has its own threads, so that it does not delay logins.
  */
 final class AccountImport {
-    private static final int BATCH = 200;
-    private static final int ATTEMPTS = 3;
+    private static final int BATCH_SIZE = 200;
+    private static final int MAX_ATTEMPTS = 3;
 
     private final Tables tables;
     private final DeletedNames deletedNames;
     private final KeyDerivation derivation;
     private final ImportFile file;
     private final boolean passwords;
-    private final Predicate<ImportReport> goOn;
+    private final Predicate<ImportReport> shouldContinue;
     private final ExecutorService workers;
 
     private int added;
@@ -48,13 +48,13 @@ final class AccountImport {
             KeyDerivation derivation,
             ImportFile file,
             boolean passwords,
-            Predicate<ImportReport> goOn) {
+            Predicate<ImportReport> shouldContinue) {
         this.tables = tables;
         this.deletedNames = deletedNames;
         this.derivation = derivation;
         this.file = file;
         this.passwords = passwords;
-        this.goOn = goOn;
+        this.shouldContinue = shouldContinue;
         AtomicInteger count = new AtomicInteger();
         this.workers = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), task -> {
             Thread thread = new Thread(task, "trestle-import-" + count.incrementAndGet());
@@ -64,7 +64,7 @@ final class AccountImport {
     }
 
     /** A batch of accounts from the file, with the keys of those that must be written. */
-    private record Batch(List<ImportFile.Wanted> wanted, Map<String, ScramKeys> keys) {}
+    private record Batch(List<ImportFile.Entry> wanted, Map<String, ScramKeys> keys) {}
 
     CompletionStage<ImportReport> run() {
         return from(0, derived(0))
@@ -73,7 +73,7 @@ final class AccountImport {
     }
 
     private CompletionStage<ImportReport> from(int start, CompletionStage<Batch> ready) {
-        if (start >= file.wanted().size()) {
+        if (start >= file.entries().size()) {
             return CompletableFuture.completedFuture(report());
         }
         return ready.thenComposeAsync(
@@ -82,7 +82,7 @@ final class AccountImport {
                     CompletionStage<Batch> next = derived(end);
                     return commit(batch, 1)
                             .thenComposeAsync(
-                                    done -> goOn.test(report())
+                                    done -> shouldContinue.test(report())
                                             ? from(end, next)
                                             : CompletableFuture.completedFuture(report()),
                                     workers);
@@ -92,8 +92,10 @@ final class AccountImport {
 
     private CompletionStage<Batch> derived(int start) {
         Batch batch = new Batch(
-                file.wanted()
-                        .subList(start, Math.min(start + BATCH, file.wanted().size())),
+                file.entries()
+                        .subList(
+                                start,
+                                Math.min(start + BATCH_SIZE, file.entries().size())),
                 new ConcurrentHashMap<>());
         return CompletableFuture.allOf(batch.wanted().stream()
                         .map(account -> CompletableFuture.runAsync(() -> derive(account, batch.keys()), workers))
@@ -101,17 +103,17 @@ final class AccountImport {
                 .thenApply(all -> batch);
     }
 
-    private void derive(ImportFile.Wanted account, Map<String, ScramKeys> keys) {
+    private void derive(ImportFile.Entry account, Map<String, ScramKeys> keys) {
         Row row = tables.get(TableAccounts.TABLE, account.jid());
-        if (row == null || (passwords && !has(row, account.password()))) {
+        if (row == null || (passwords && !hasPassword(row, account.password()))) {
             keys.put(account.jid(), derivation.derive(account.password()));
         }
     }
 
     /** Returns whether the account already has this password, with keys for all its normalization forms. */
-    private boolean has(Row row, String password) {
-        ScramKeys keys = OtherForm.with(AccountRow.decode(row).keys(), tables, row.key());
-        boolean hasAllForms = keys.other() != null || SaslPrep.of(password).equals(password);
+    private boolean hasPassword(Row row, String password) {
+        ScramKeys keys = AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
+        boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
         return hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
     }
 
@@ -132,13 +134,13 @@ final class AccountImport {
                 change.put(TableAccounts.TABLE, account.getKey(), value, Change.ABSENT);
                 DeletedNames.requireClean(change, account.getKey());
                 deleteLeftovers(change, account.getKey());
-                OtherForm.write(change, account.getKey(), account.getValue(), tables);
+                AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
                 fresh++;
             } else if (Arrays.equals(row.value(), value)) {
                 before++;
             } else if (passwords) {
                 change.put(TableAccounts.TABLE, account.getKey(), value, row.version());
-                OtherForm.write(change, account.getKey(), account.getValue(), tables);
+                AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
                 changed++;
             }
         }
@@ -154,24 +156,24 @@ final class AccountImport {
                         count(batch, nowAdded, nowUpdated);
                         return CompletableFuture.<Void>completedFuture(null);
                     }
-                    return attempt < ATTEMPTS ? commit(batch, attempt + 1) : tooBusy(outcome.conflict());
+                    return attempt < MAX_ATTEMPTS ? commit(batch, attempt + 1) : tooBusy(outcome.conflict());
                 })
-                .exceptionallyCompose(failure -> attempt < ATTEMPTS && mayPass(Failures.cause(failure))
+                .exceptionallyCompose(failure -> attempt < MAX_ATTEMPTS && isTransient(Failures.cause(failure))
                         ? commit(batch, attempt + 1)
                         : CompletableFuture.failedFuture(failure));
     }
 
     /** Rows that were written while a former account of this name was being deleted must not pass to the new one. */
     private void deleteLeftovers(Change.Builder change, String jid) {
-        for (Row leftover : new Belongings(tables).of(jid)) {
-            if (!leftover.table().equals(OtherForm.TABLE)) {
+        for (Row leftover : new AccountData(tables).of(jid)) {
+            if (!leftover.table().equals(AlternatePasswordKeys.TABLE)) {
                 change.delete(leftover.table(), leftover.key());
             }
         }
     }
 
     /** Returns whether a retry may succeed. A missing leader is temporary, but a full state is not. */
-    private static boolean mayPass(Throwable failure) {
+    private static boolean isTransient(Throwable failure) {
         return failure instanceof ClusterUnavailableException && !(failure instanceof StateFullException);
     }
 
@@ -182,7 +184,7 @@ final class AccountImport {
     }
 
     private ImportReport report() {
-        int left = file.wanted().size() - added - updated - unchanged;
+        int left = file.entries().size() - added - updated - unchanged;
         return new ImportReport(added, updated, unchanged, file.refused(), left, file.errors());
     }
 
@@ -195,10 +197,10 @@ final class AccountImport {
     private Throwable withProgress(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         int done = added + updated + unchanged;
-        boolean told = cause instanceof ClusterUnavailableException || cause instanceof AccountException;
-        return done == 0 || !told
+        boolean expected = cause instanceof ClusterUnavailableException || cause instanceof AccountException;
+        return done == 0 || !expected
                 ? cause
                 : new AccountException(cause.getMessage() + "; " + done + " of "
-                        + file.wanted().size() + " users are done: repeat the command to resume the import");
+                        + file.entries().size() + " users are done: repeat the command to resume the import");
     }
 }

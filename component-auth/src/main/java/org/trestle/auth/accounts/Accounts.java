@@ -19,7 +19,7 @@ public interface Accounts {
      * more. Deleting an account deletes its rows from all these tables in the same change. Code that stores account
      * data elsewhere must listen with {@link #onDeleted}.
      */
-    String BELONGINGS = "of-account.";
+    String DATA_TABLE_PREFIX = "of-account.";
 
     /** Adds an account. Fails if it exists, or if the JID or the password is invalid. */
     CompletionStage<Account> add(String jid, String password, boolean admin);
@@ -28,13 +28,13 @@ public interface Accounts {
     CompletionStage<Account> addGuest(String jid, String password, Instant expiry);
 
     /** Makes an account expire like a guest account at the given time, which may be now. */
-    CompletionStage<Void> endAt(String jid, Instant expiry);
+    CompletionStage<Void> expireAt(String jid, Instant expiry);
 
     /** Enables or disables logins to an account. Existing sessions are not affected. */
     CompletionStage<Void> enable(String jid, boolean enabled);
 
     /** Returns whether an account is disabled and when it expires. An unknown JID has the default status. */
-    Standing standing(String jid);
+    AccountStatus status(String jid);
 
     /** Returns whether this bare JID belongs to an enabled administrator account. */
     boolean isAdmin(String jid);
@@ -60,22 +60,22 @@ public interface Accounts {
     /** Returns whether this bare JID belongs to an anonymous user, for whom nothing is stored. */
     default boolean isAnonymous(String jid) {
         int at = jid.indexOf('@');
-        return at > 0 && AnonymousNames.isLike(jid.substring(0, at)) && !exists(jid);
+        return at > 0 && AnonymousNames.matchesFormat(jid.substring(0, at)) && !exists(jid);
     }
 
     /** Returns whether this bare JID belongs to an anonymous user or a guest. Neither may store anything on the server. */
     default boolean isTemporary(String jid) {
-        return isAnonymous(jid) || standing(jid).expiry() != null;
+        return isAnonymous(jid) || status(jid).expiry() != null;
     }
 
     /**
-     * Imports accounts from a CSV file (see {@link org.trestle.auth.sheet.Sheet}). Invalid lines are reported and
+     * Imports accounts from a CSV file (see {@link org.trestle.auth.csv.CsvTable}). Invalid lines are reported and
      * skipped; all others are written. Repeating an interrupted import resumes it.
      *
      * @param passwords whether existing accounts get the passwords from the file; otherwise they are left unchanged
-     * @param goOn called after every batch on an import thread; the import stops if it returns false
+     * @param shouldContinue called after every batch on an import thread; the import stops if it returns false
      */
-    CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> goOn);
+    CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
 
     /**
      * Passes the bare JID of each deleted account to the listener, on the apply thread. The listener must not block.

@@ -20,7 +20,7 @@ public final class AnonymousNames {
     /**
      * Returns whether this local part has the format of an anonymous name. A real account may also have such a name.
      */
-    public static boolean isLike(String local) {
+    public static boolean matchesFormat(String local) {
         return local.length() == 36 && FORM.matcher(local).matches();
     }
 }

@@ -131,7 +131,7 @@ public final class DeletedNames {
             return name != null && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
         };
         // The sessions of a deleted account end when their node applies the deletion; their last writes must be seen.
-        CompletionStage<Void> steps = tables.everywhere().thenCompose(applied -> tables.barrier());
+        CompletionStage<Void> steps = tables.awaitAppliedEverywhere().thenCompose(applied -> tables.barrier());
         for (Cleaner cleaner : cleaners) {
             steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);
         }
@@ -175,7 +175,7 @@ public final class DeletedNames {
         int at = jid.indexOf('@');
         String domain = jid.substring(at + 1);
         if (tables.get(DOMAINS, domain) != null) {
-            return at > 0 && !exists(jid) && !AnonymousNames.isLike(jid.substring(0, at));
+            return at > 0 && !exists(jid) && !AnonymousNames.matchesFormat(jid.substring(0, at));
         }
         return tables.get(DOMAINS, domain.substring(domain.indexOf('.') + 1)) != null
                 && callBridgeOf(jid, name -> !exists(name)) != null;

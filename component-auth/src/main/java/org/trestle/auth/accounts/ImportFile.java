@@ -5,19 +5,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.csv.CsvRow;
+import org.trestle.auth.csv.CsvTable;
+import org.trestle.auth.csv.TextDecoder;
 import org.trestle.auth.prep.Prepared;
-import org.trestle.auth.sheet.Letters;
-import org.trestle.auth.sheet.Sheet;
-import org.trestle.auth.sheet.SheetRow;
 
 /**
  * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,
  * because with swapped columns or a missing comma the address field contains a password.
  */
-record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError> errors) {
+record ImportFile(List<Entry> entries, int refused, List<ImportReport.LineError> errors) {
 
     /** One account to import, with its prepared bare JID and password. */
-    record Wanted(String jid, String password) {
+    record Entry(String jid, String password) {
         @Override
         public String toString() {
             return "Wanted[" + jid + "]";
@@ -25,22 +25,22 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
     }
 
     static ImportFile read(byte[] file, ServedDomains domains) throws AccountException {
-        Sheet sheet = Sheet.read(file, List.of(Sheet.ADDRESS, Sheet.PASSWORD));
+        CsvTable sheet = CsvTable.read(file, List.of(CsvTable.ADDRESS, CsvTable.PASSWORD));
         int address = address(sheet, domains);
         int password = password(sheet, address);
         int width = sheet.heading().isEmpty() ? 2 : sheet.heading().size();
-        List<Wanted> wanted = new ArrayList<>();
+        List<Entry> entries = new ArrayList<>();
         List<ImportReport.LineError> errors = new ArrayList<>();
         Map<String, Integer> seen = new HashMap<>();
         int refused = 0;
-        for (SheetRow row : sheet.rows()) {
+        for (CsvRow row : sheet.rows()) {
             try {
-                Wanted account = account(row, width, address, password, domains);
+                Entry account = account(row, width, address, password, domains);
                 Integer earlier = seen.putIfAbsent(account.jid(), row.line());
                 if (earlier != null) {
                     throw new IllegalArgumentException("the same user as in line " + earlier);
                 }
-                wanted.add(account);
+                entries.add(account);
             } catch (IllegalArgumentException wrong) {
                 refused++;
                 if (errors.size() < ImportReport.ERRORS_KEPT) {
@@ -48,26 +48,26 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
                 }
             }
         }
-        return new ImportFile(wanted, refused, errors);
+        return new ImportFile(entries, refused, errors);
     }
 
     /**
      * Finds the address column. It prefers the column with the most addresses in served domains, because a password may
      * also look like an address.
      */
-    private static int address(Sheet sheet, ServedDomains domains) {
-        int served = sheet.mostly(field -> {
+    private static int address(CsvTable sheet, ServedDomains domains) {
+        int served = sheet.columnMatchingMost(field -> {
             String jid = jid(field);
             return jid != null && domains.serves(jid);
         });
-        int named = sheet.named("jid"::equals);
-        int any = named >= 0 ? named : sheet.named(Sheet.ADDRESS::contains);
+        int named = sheet.columnNamed("jid"::equals);
+        int any = named >= 0 ? named : sheet.columnNamed(CsvTable.ADDRESS::contains);
         return served >= 0 ? served : Math.max(any, 0);
     }
 
-    private static int password(Sheet sheet, int address) throws AccountException {
+    private static int password(CsvTable sheet, int address) throws AccountException {
         if (!sheet.heading().isEmpty()) {
-            return sheet.named(Sheet.PASSWORD::contains);
+            return sheet.columnNamed(CsvTable.PASSWORD::contains);
         }
         long wide = sheet.rows().stream().filter(row -> row.fields().size() > 2).count();
         if (address > 1 || 2 * wide > sheet.rows().size()) {
@@ -78,7 +78,7 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
         return 1 - address;
     }
 
-    private static Wanted account(SheetRow row, int width, int address, int password, ServedDomains domains) {
+    private static Entry account(CsvRow row, int width, int address, int password, ServedDomains domains) {
         if (row.error() != null) {
             throw new IllegalArgumentException(row.error());
         }
@@ -92,15 +92,15 @@ record ImportFile(List<Wanted> wanted, int refused, List<ImportReport.LineError>
             throw new IllegalArgumentException("field " + (address + 1) + " is no user@domain");
         }
         if (!domains.serves(jid)) {
-            throw new IllegalArgumentException(domains.others());
+            throw new IllegalArgumentException(domains.notServedMessage());
         }
-        return new Wanted(jid, Prepared.password(row.field(password)));
+        return new Entry(jid, Prepared.password(row.field(password)));
     }
 
     private static @Nullable String jid(String field) {
-        String address = Letters.trim(field);
+        String address = TextDecoder.trim(field);
         try {
-            return Sheet.isAddress(address) ? Prepared.bareJid(address) : null;
+            return CsvTable.isAddress(address) ? Prepared.bareJid(address) : null;
         } catch (IllegalArgumentException notValid) {
             return null;
         }

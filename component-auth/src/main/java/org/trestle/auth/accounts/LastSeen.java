@@ -19,7 +19,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
     /** Neither time is known. */
     public static final LastSeen NEVER = new LastSeen(null, null);
 
-    private static final String TABLE = Accounts.BELONGINGS + "last-seen";
+    private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "last-seen";
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final long UNKNOWN = Long.MIN_VALUE;
 
@@ -49,7 +49,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
     }
 
     /** Merges a newer record into this one. */
-    public LastSeen and(LastSeen newer) {
+    public LastSeen merge(LastSeen newer) {
         return new LastSeen(newer.login == null ? login : newer.login, newer.logout == null ? logout : newer.logout);
     }
 }

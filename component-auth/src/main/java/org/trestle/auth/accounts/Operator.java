@@ -15,7 +15,7 @@ public record Operator(String name, Role role) {
         API;
 
         /** Returns the name as operators type it, such as {@code audit}. */
-        public String word() {
+        public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
@@ -43,7 +43,7 @@ public final class Operators implements Credentials {
     public CompletionStage<Operator> add(String name, Operator.Role role, String password) {
         return named(name, key -> {
             if (tables.get(TABLE, key) != null) {
-                return taken(key);
+                return alreadyExists(key);
             }
             return TableAccounts.keys(derivation, password)
                     .thenCompose(keys -> tables.commit(Change.of()
@@ -52,7 +52,7 @@ public final class Operators implements Credentials {
                             .build()))
                     .thenCompose(outcome -> outcome.applied()
                             ? CompletableFuture.completedFuture(new Operator(key, role))
-                            : taken(key));
+                            : alreadyExists(key));
         });
     }
 
@@ -114,7 +114,7 @@ public final class Operators implements Credentials {
         try {
             return work.apply(checked(name));
         } catch (IllegalArgumentException | IllegalStateException notValid) {
-            return TableAccounts.failed(Obstacle.INVALID, String.valueOf(notValid.getMessage()));
+            return TableAccounts.failed(ErrorCategory.INVALID, String.valueOf(notValid.getMessage()));
         }
     }
 
@@ -123,7 +123,7 @@ public final class Operators implements Credentials {
             Row row = tables.get(TABLE, key);
             return row == null
                     ? TableAccounts.failed(
-                            Obstacle.MISSING,
+                            ErrorCategory.MISSING,
                             "there is no account " + key + " without XMPP; to see them, type: user list")
                     : work.apply(row);
         });
@@ -134,12 +134,13 @@ public final class Operators implements Credentials {
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
                         : TableAccounts.failed(
-                                Obstacle.BUSY, "somebody else changed this account at the same moment; try again"));
+                                ErrorCategory.BUSY,
+                                "somebody else changed this account at the same moment; try again"));
     }
 
-    private static <T> CompletionStage<T> taken(String name) {
+    private static <T> CompletionStage<T> alreadyExists(String name) {
         return TableAccounts.failed(
-                Obstacle.CONFLICT,
+                ErrorCategory.CONFLICT,
                 "account " + name + " exists already; another password: \"user passwd " + name + "\"");
     }
 

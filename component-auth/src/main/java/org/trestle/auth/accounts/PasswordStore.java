@@ -17,12 +17,12 @@ public record PasswordStore(Credentials users, Credentials operators) implements
     }
 
     @Override
-    public @Nullable Closed closed(String account) {
-        return of(account).closed(account);
+    public @Nullable BlockedAccount blocked(String account) {
+        return of(account).blocked(account);
     }
 
     @Override
-    public void addOther(String account, String password) {
-        of(account).addOther(account, password);
+    public void addAlternateKeys(String account, String password) {
+        of(account).addAlternateKeys(account, password);
     }
 }

@@ -28,7 +28,7 @@ public final class ServedDomains {
     }
 
     /** Returns the error message for an unserved domain, without quoting the JID. */
-    String others() {
+    String notServedMessage() {
         TreeSet<String> served = new TreeSet<>(domains == null ? Set.of() : domains.get());
         return served.isEmpty()
                 ? "this server has no domain yet; to set it, type: xmpp domain <domain>"

@@ -19,7 +19,7 @@ public final class SshAccess {
     static final String TABLE = "operators.ssh";
 
     /** Maximum number of keys per account. */
-    public static final int MOST_KEYS = 20;
+    public static final int MAX_KEYS = 20;
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
     static final byte[] NO_KEYS = encode(List.of());
@@ -35,14 +35,14 @@ public final class SshAccess {
         return tables.rows(TABLE).stream().map(Row::key).toList();
     }
 
-    public boolean isGiven(String name) {
+    public boolean isGranted(String name) {
         return tables.get(TABLE, name) != null;
     }
 
     /** Grants SSH access to an account, or revokes it and deletes the account's keys. */
-    public CompletionStage<Tables.Outcome> give(String name, boolean given) {
+    public CompletionStage<Tables.Outcome> setGranted(String name, boolean granted) {
         Change.Builder change = Change.of();
-        if (given) {
+        if (granted) {
             change.put(TABLE, name, encode(keys(name)));
         } else {
             change.delete(TABLE, name);
@@ -80,8 +80,8 @@ public final class SshAccess {
     }
 
     private static byte[] encode(List<String> keys) {
-        if (keys.size() > MOST_KEYS) {
-            throw new IllegalArgumentException("an account has at most " + MOST_KEYS + " keys");
+        if (keys.size() > MAX_KEYS) {
+            throw new IllegalArgumentException("an account has at most " + MAX_KEYS + " keys");
         }
         return FORMAT.write(out -> {
             out.writeByte(keys.size());

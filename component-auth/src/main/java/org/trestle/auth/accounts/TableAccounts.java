@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
@@ -36,7 +36,7 @@ public final class TableAccounts implements Accounts, Credentials {
 
     private final Tables tables;
     private final KeyDerivation derivation;
-    private final Belongings belongings;
+    private final AccountData accountData;
     private final InstantSource clock;
     private final ServedDomains domains;
     private final DeletedNames deletedNames;
@@ -67,12 +67,12 @@ public final class TableAccounts implements Accounts, Credentials {
         this.clock = clock;
         this.domains = domains;
         this.derivation = derivation;
-        this.belongings = new Belongings(tables);
+        this.accountData = new AccountData(tables);
     }
 
     @Override
     public CompletionStage<Account> add(String jid, String password, boolean admin) {
-        return add(jid, password, admin, Standing.ORDINARY);
+        return add(jid, password, admin, AccountStatus.DEFAULT);
     }
 
     @Override
@@ -83,11 +83,11 @@ public final class TableAccounts implements Accounts, Credentials {
                     "the server has no memory left for guests; try again when some of them have expired"));
         }
         return expiry.isAfter(clock.instant())
-                ? add(jid, password, false, Standing.guest(expiry))
+                ? add(jid, password, false, AccountStatus.guest(expiry))
                 : failed("the expiry of a guest is in the past: " + expiry);
     }
 
-    private CompletionStage<Account> add(String jid, String password, boolean admin, Standing standing) {
+    private CompletionStage<Account> add(String jid, String password, boolean admin, AccountStatus standing) {
         String key;
         String prepared;
         try {
@@ -97,35 +97,35 @@ public final class TableAccounts implements Accounts, Credentials {
             return failed(String.valueOf(notValid.getMessage()));
         }
         if (exists(key)) {
-            return failed(Obstacle.CONFLICT, existsAlready(key));
+            return failed(ErrorCategory.CONFLICT, existsAlready(key));
         }
         return derived(prepared)
                 .thenCompose(keys -> deletedNames
                         .prepare(List.of(key))
-                        .thenCompose(clean -> belongings.without(key))
+                        .thenCompose(clean -> accountData.deleteExcess(key))
                         .thenCompose(leftovers ->
                                 tables.commit(added(key, new AccountRow(admin, keys), standing, leftovers))))
                 .thenCompose(outcome -> outcome.applied()
-                        ? everywhere(new Account(key, admin, standing))
-                        : failed(Obstacle.CONFLICT, existsAlready(key)));
+                        ? awaitAppliedEverywhere(new Account(key, admin, standing))
+                        : failed(ErrorCategory.CONFLICT, existsAlready(key)));
     }
 
     /**
      * Also deletes leftover rows of a former account with the same name, so that the new account does not inherit them.
      */
-    private Change added(String key, AccountRow account, Standing standing, List<Row> leftovers) {
+    private Change added(String key, AccountRow account, AccountStatus standing, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
         DeletedNames.requireClean(change, key);
-        OtherForm.write(change, key, account.keys(), tables);
-        boolean ordinary = standing.equals(Standing.ORDINARY);
+        AlternatePasswordKeys.write(change, key, account.keys(), tables);
+        boolean ordinary = standing.equals(AccountStatus.DEFAULT);
         for (Row owned : leftovers) {
-            if (!owned.table().equals(OtherForm.TABLE)
-                    && (ordinary || !owned.table().equals(Standing.TABLE))) {
+            if (!owned.table().equals(AlternatePasswordKeys.TABLE)
+                    && (ordinary || !owned.table().equals(AccountStatus.TABLE))) {
                 change.delete(owned.table(), owned.key());
             }
         }
         if (!ordinary) {
-            change.put(Standing.TABLE, key, standing.encode());
+            change.put(AccountStatus.TABLE, key, standing.encode());
         }
         return change.build();
     }
@@ -144,53 +144,55 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
-    public CompletionStage<Void> endAt(String jid, Instant expiry) {
+    public CompletionStage<Void> expireAt(String jid, Instant expiry) {
         return withRow(
                 jid,
-                row -> stands(
+                row -> updateStatus(
                         row,
-                        now -> new Standing(
-                                now.disabled(), Standing.guest(expiry).expiry())));
+                        now -> new AccountStatus(
+                                now.disabled(), AccountStatus.guest(expiry).expiry())));
     }
 
     @Override
     public CompletionStage<Void> enable(String jid, boolean enabled) {
-        return withRow(jid, row -> stands(row, now -> new Standing(!enabled, now.expiry())));
+        return withRow(jid, row -> updateStatus(row, now -> new AccountStatus(!enabled, now.expiry())));
     }
 
-    private CompletionStage<Void> stands(Row account, UnaryOperator<Standing> change) {
+    private CompletionStage<Void> updateStatus(Row account, UnaryOperator<AccountStatus> change) {
         String key = account.key();
-        Row standing = tables.get(Standing.TABLE, key);
-        Standing changed = change.apply(Standing.decode(standing));
+        Row standing = tables.get(AccountStatus.TABLE, key);
+        AccountStatus changed = change.apply(AccountStatus.decode(standing));
         long expected = standing == null ? Change.ABSENT : standing.version();
-        if (!changed.equals(Standing.ORDINARY)) {
+        if (!changed.equals(AccountStatus.DEFAULT)) {
             return written(
                     key,
                     Change.of()
-                            .put(Standing.TABLE, key, changed.encode(), expected)
+                            .put(AccountStatus.TABLE, key, changed.encode(), expected)
                             .build());
         }
         return standing == null
                 ? CompletableFuture.completedFuture(null)
-                : written(key, Change.of().delete(Standing.TABLE, key, expected).build());
+                : written(
+                        key,
+                        Change.of().delete(AccountStatus.TABLE, key, expected).build());
     }
 
     @Override
-    public Standing standing(String jid) {
-        return Standing.decode(tables.get(Standing.TABLE, jid));
+    public AccountStatus status(String jid) {
+        return AccountStatus.decode(tables.get(AccountStatus.TABLE, jid));
     }
 
     @Override
     public boolean isAdmin(String jid) {
         Row row = tables.get(TABLE, jid);
-        return row != null && AccountRow.decode(row).admin() && !standing(jid).closed(clock.instant());
+        return row != null && AccountRow.decode(row).admin() && !status(jid).isBlocked(clock.instant());
     }
 
     @Override
     public CompletionStage<Void> del(String jid) {
         return withRow(
                 jid,
-                row -> belongings.without(row.key()).thenCompose(rest -> {
+                row -> accountData.deleteExcess(row.key()).thenCompose(rest -> {
                     Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
                     rest.forEach(owned -> change.delete(owned.table(), owned.key()));
                     return confirmed(
@@ -202,7 +204,7 @@ public final class TableAccounts implements Accounts, Credentials {
     public List<Account> list() {
         List<Account> accounts = new ArrayList<>();
         for (Row row : tables.rows(TABLE)) {
-            accounts.add(new Account(row.key(), AccountRow.decode(row).admin(), standing(row.key())));
+            accounts.add(new Account(row.key(), AccountRow.decode(row).admin(), status(row.key())));
         }
         return accounts;
     }
@@ -220,31 +222,31 @@ public final class TableAccounts implements Accounts, Credentials {
     @Override
     public @Nullable ScramKeys keys(String jid) {
         Row row = tables.get(TABLE, jid);
-        return row == null || standing(jid).closed(clock.instant()) ? null : keys(row);
+        return row == null || status(jid).isBlocked(clock.instant()) ? null : keys(row);
     }
 
     private ScramKeys keys(Row row) {
-        return OtherForm.with(AccountRow.decode(row).keys(), tables, row.key());
+        return AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
     }
 
     @Override
-    public @Nullable Closed closed(String jid) {
+    public @Nullable BlockedAccount blocked(String jid) {
         Row row = tables.get(TABLE, jid);
-        Standing standing = standing(jid);
-        return row == null || !standing.closed(clock.instant())
+        AccountStatus standing = status(jid);
+        return row == null || !standing.isBlocked(clock.instant())
                 ? null
-                : new Closed(keys(row), standing.disabled() ? Bar.DISABLED : Bar.EXPIRED);
+                : new BlockedAccount(keys(row), standing.disabled() ? BlockReason.DISABLED : BlockReason.EXPIRED);
     }
 
     @Override
-    public void addOther(String jid, String password) {
+    public void addAlternateKeys(String jid, String password) {
         Row row = tables.get(TABLE, jid);
         if (row == null) {
             return;
         }
         AccountRow account = AccountRow.decode(row);
         derivation
-                .withOther(keys(row), password)
+                .withAlternate(keys(row), password)
                 .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
                 .whenComplete((done, failed) -> {
                     if (failed != null) { // the next login with this password tries again
@@ -257,9 +259,11 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
-    public CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> goOn) {
+    public CompletionStage<ImportReport> importAll(
+            byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
         try {
-            return new AccountImport(tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, goOn)
+            return new AccountImport(
+                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
                     .run();
         } catch (AccountException unclear) {
             return CompletableFuture.failedFuture(unclear);
@@ -288,7 +292,7 @@ public final class TableAccounts implements Accounts, Credentials {
         }
         Row row = tables.get(TABLE, key);
         if (row == null) {
-            return failed(Obstacle.MISSING, "there is no account " + key + "; to see them, type: xmpp user list");
+            return failed(ErrorCategory.MISSING, "there is no account " + key + "; to see them, type: xmpp user list");
         }
         try {
             return work.on(row);
@@ -301,7 +305,8 @@ public final class TableAccounts implements Accounts, Credentials {
         Change.Builder change = Change.of().put(TABLE, row.key(), account.encode(), row.version());
         return written(
                 row.key(),
-                OtherForm.write(change, row.key(), account.keys(), tables).build());
+                AlternatePasswordKeys.write(change, row.key(), account.keys(), tables)
+                        .build());
     }
 
     private CompletionStage<Void> written(String key, Change change) {
@@ -310,15 +315,15 @@ public final class TableAccounts implements Accounts, Credentials {
 
     private CompletionStage<Void> confirmed(String key, CompletionStage<Tables.Outcome> commit) {
         return commit.thenCompose(outcome -> outcome.applied()
-                ? tables.everywhere().exceptionally(lost -> null)
+                ? tables.awaitAppliedEverywhere().exceptionally(lost -> null)
                 : failed(
-                        Obstacle.BUSY,
+                        ErrorCategory.BUSY,
                         "account " + key + " was changed by somebody else at the same moment; try again"));
     }
 
     /** Waits until all nodes have the account, because the caller may log in at any node next. */
-    private CompletionStage<Account> everywhere(Account added) {
-        return tables.everywhere().handle((done, lost) -> added);
+    private CompletionStage<Account> awaitAppliedEverywhere(Account added) {
+        return tables.awaitAppliedEverywhere().handle((done, lost) -> added);
     }
 
     private CompletionStage<ScramKeys> derived(String prepared) {
@@ -338,7 +343,7 @@ public final class TableAccounts implements Accounts, Credentials {
         return derivation
                 .keys(prepared)
                 .exceptionallyCompose(failure -> Failures.cause(failure) instanceof RejectedExecutionException
-                        ? failed(Obstacle.BUSY, "this node is busy with other passwords; try again in a moment")
+                        ? failed(ErrorCategory.BUSY, "this node is busy with other passwords; try again in a moment")
                         : CompletableFuture.failedFuture(failure));
     }
 
@@ -347,10 +352,10 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     private static <T> CompletionStage<T> failed(String message) {
-        return failed(Obstacle.INVALID, message);
+        return failed(ErrorCategory.INVALID, message);
     }
 
-    static <T> CompletionStage<T> failed(Obstacle obstacle, String message) {
-        return CompletableFuture.failedFuture(new AccountException(obstacle, message));
+    static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
+        return CompletableFuture.failedFuture(new AccountException(category, message));
     }
 }

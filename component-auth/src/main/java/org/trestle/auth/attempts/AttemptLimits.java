@@ -13,12 +13,13 @@ import java.time.Duration;
  * @param remembered the maximum number of tracked addresses, pairs and accounts, each, and at most one per 32 KiB of
  *     heap; the oldest are evicted beyond it
  */
-public record AttemptLimits(Budget perAddress, Budget perAccountAndAddress, Budget perAccount, int remembered) {
+public record AttemptLimits(
+        FailureRate perAddress, FailureRate perAccountAndAddress, FailureRate perAccount, int remembered) {
 
     public static final AttemptLimits DEFAULT = new AttemptLimits(
-            new Budget(50, Duration.ofSeconds(10)),
-            new Budget(10, Duration.ofMinutes(1)),
-            new Budget(100, Duration.ofMinutes(1)),
+            new FailureRate(50, Duration.ofSeconds(10)),
+            new FailureRate(10, Duration.ofMinutes(1)),
+            new FailureRate(100, Duration.ofMinutes(1)),
             50_000);
 
     public AttemptLimits {

@@ -23,10 +23,10 @@ final class FailureCounts {
     private static final int MAX_KEY_CHARS = 96;
 
     private final long recovery;
-    private final int most;
+    private final int maxKeys;
     private final AtomicReference<Generations> generations =
             new AtomicReference<>(new Generations(new ConcurrentHashMap<>(), new ConcurrentHashMap<>()));
-    private final LongAdder forgotten = new LongAdder();
+    private final LongAdder evicted = new LongAdder();
 
     private record Generations(ConcurrentHashMap<String, Long> present, ConcurrentHashMap<String, Long> former) {
         @Nullable
@@ -36,26 +36,26 @@ final class FailureCounts {
         }
     }
 
-    FailureCounts(Budget budget, int remembered) {
+    FailureCounts(FailureRate budget, int remembered) {
         this.recovery = budget.recovery().toNanos();
-        this.most = (int) Math.min(remembered, NodeMemory.heapPercent(100) / HEAP_BYTES_PER_KEY);
+        this.maxKeys = (int) Math.min(remembered, NodeMemory.heapPercent(100) / HEAP_BYTES_PER_KEY);
     }
 
-    /** Returns whether the key has fewer than {@code free} failures. */
-    boolean below(String name, int free, long now) {
+    /** Returns whether the key has fewer than {@code allowed} failures. */
+    boolean below(String name, int allowed, long now) {
         String key = key(name);
         Long clear = generations().get(key);
-        return clear == null || failures(clear, now) < free;
+        return clear == null || failures(clear, now) < allowed;
     }
 
-    /** Counts a failure if the key has fewer than {@code free}. Otherwise returns false and changes nothing. */
-    boolean add(String name, int free, long now) {
+    /** Counts a failure if the key has fewer than {@code allowed}. Otherwise returns false and changes nothing. */
+    boolean add(String name, int allowed, long now) {
         String key = key(name);
         Generations all = roomFor(key);
         boolean[] counted = {false};
         all.present().compute(key, (same, present) -> {
             Long clear = present == null ? all.former().get(key) : present;
-            counted[0] = clear == null || failures(clear, now) < free;
+            counted[0] = clear == null || failures(clear, now) < allowed;
             if (!counted[0]) {
                 return clear;
             }
@@ -79,8 +79,8 @@ final class FailureCounts {
     }
 
     /** Returns the number of keys that were evicted because there were too many. */
-    long forgotten() {
-        return forgotten.sum();
+    long evicted() {
+        return evicted.sum();
     }
 
     /** Returns the current number of failures, rounded up. */
@@ -91,12 +91,12 @@ final class FailureCounts {
 
     private Generations roomFor(String key) {
         Generations all = generations();
-        if (all.present().size() < most / 2 || all.present().containsKey(key)) {
+        if (all.present().size() < maxKeys / 2 || all.present().containsKey(key)) {
             return all;
         }
         Generations next = new Generations(new ConcurrentHashMap<>(), all.present());
         if (generations.compareAndSet(all, next)) {
-            forgotten.add(all.former().size());
+            evicted.add(all.former().size());
         }
         return generations();
     }

@@ -8,7 +8,7 @@ import java.util.Locale;
  */
 public enum LoginRefusal {
     WRONG_PASSWORD("not-authorized", "the user name or the password is wrong", "the password is wrong"),
-    NO_ACCOUNT("not-authorized", WRONG_PASSWORD.told, "there is no such account"),
+    NO_ACCOUNT("not-authorized", WRONG_PASSWORD.peerText, "there is no such account"),
     /** Revealed only to a peer that has proved its identity. */
     DISABLED("account-disabled", "this account is disabled", "the account is disabled"),
     /** Revealed only to a peer that has proved its identity. */
@@ -47,21 +47,21 @@ public enum LoginRefusal {
     UNAVAILABLE("temporary-auth-failure");
 
     private final String condition;
-    private final String told;
-    private final String words;
+    private final String peerText;
+    private final String description;
 
     LoginRefusal(String condition) {
         this(condition, "", "");
     }
 
-    LoginRefusal(String condition, String told, String words) {
+    LoginRefusal(String condition, String peerText, String description) {
         this.condition = condition;
-        this.told = told;
-        this.words = words;
+        this.peerText = peerText;
+        this.description = description;
     }
 
     /** Returns the name used in logs and listings, such as {@code wrong-password}. */
-    public String word() {
+    public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
@@ -71,13 +71,13 @@ public enum LoginRefusal {
     }
 
     /** Returns the text for the peer, or an empty string if it depends on more than the reason. */
-    public String told() {
-        return told;
+    public String peerText() {
+        return peerText;
     }
 
     /** Returns the description for the operator, or an empty string if the peer's text says everything. */
-    public String words() {
-        return words;
+    public String description() {
+        return description;
     }
 
     /**
@@ -85,7 +85,7 @@ public enum LoginRefusal {
      * The other reasons are normal steps in negotiating a mechanism.
      */
     public boolean isFailedLogin() {
-        return !words.isEmpty();
+        return !description.isEmpty();
     }
 
     /** Returns whether this may be a password guess, which counts against the address and the account. */

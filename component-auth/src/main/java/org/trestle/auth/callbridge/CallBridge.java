@@ -13,6 +13,6 @@ public record CallBridge(String name, Secret secret) {
      * nodes form a cluster.
      */
     public String fingerprint() {
-        return SecretPrint.of(secret);
+        return SecretFingerprint.of(secret);
     }
 }

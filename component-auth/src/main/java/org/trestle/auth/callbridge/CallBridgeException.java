@@ -1,23 +1,23 @@
 package org.trestle.auth.callbridge;
 
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 
 /** A call bridge command failed. The message says what failed, why, and which command to run next. */
 public final class CallBridgeException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private final Obstacle obstacle;
+    private final ErrorCategory category;
 
     public CallBridgeException(String message) {
-        this(Obstacle.INVALID, message);
+        this(ErrorCategory.INVALID, message);
     }
 
-    public CallBridgeException(Obstacle obstacle, String message) {
+    public CallBridgeException(ErrorCategory category, String message) {
         super(message);
-        this.obstacle = obstacle;
+        this.category = category;
     }
 
-    public Obstacle obstacle() {
-        return obstacle;
+    public ErrorCategory category() {
+        return category;
     }
 }

@@ -19,7 +19,7 @@ public interface CallBridges {
      *
      * @param name the call bridge's name without a domain part
      */
-    Verdict check(String name, String streamId, String digestHex);
+    HandshakeResult check(String name, String streamId, String digestHex);
 
     /** Adds a call bridge with a generated secret. Fails if the name is taken. */
     CompletionStage<CallBridge> add(String name);

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.DeletedNames;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
@@ -31,7 +31,7 @@ public final class TableCallBridges implements CallBridges {
      * Maximum number of call bridges in a cluster. It is bounded because a refused handshake is tested against every
      * secret.
      */
-    public static final int LIMIT = 1000;
+    public static final int MAX_CALL_BRIDGES = 1000;
 
     private static final Logger LOG = LoggerFactory.getLogger(TableCallBridges.class);
     private static final String TABLE = "callbridges";
@@ -57,18 +57,18 @@ public final class TableCallBridges implements CallBridges {
     }
 
     @Override
-    public Verdict check(String name, String streamId, String digestHex) {
+    public HandshakeResult check(String name, String streamId, String digestHex) {
         String wanted = shortened(name).toLowerCase(Locale.ROOT);
         byte[] digest = digest(digestHex);
         CallBridge known = find(wanted);
         if (known != null && MessageDigest.isEqual(handshake(streamId, known.secret()), digest)) {
-            return new Verdict.Accepted(known.name());
+            return new HandshakeResult.Accepted(known.name());
         }
         CallBridge owner = ownerOf(streamId, digest);
         if (known == null) {
-            return new Verdict.Unknown(wanted, owner == null ? null : owner.name());
+            return new HandshakeResult.Unknown(wanted, owner == null ? null : owner.name());
         }
-        return new Verdict.WrongSecret(
+        return new HandshakeResult.WrongSecret(
                 known.name(),
                 known.fingerprint(),
                 owner == null ? null : owner.name(),
@@ -102,7 +102,7 @@ public final class TableCallBridges implements CallBridges {
         Row row = tables.get(TABLE, key);
         if (row == null) {
             return failed(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
                             + "xmpp callbridge list");
         }
@@ -114,7 +114,7 @@ public final class TableCallBridges implements CallBridges {
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
                         : failed(
-                                Obstacle.BUSY,
+                                ErrorCategory.BUSY,
                                 "call bridge " + key + " was changed by somebody else at the same moment; look with: "
                                         + "xmpp callbridge list"));
     }
@@ -124,7 +124,7 @@ public final class TableCallBridges implements CallBridges {
         String key = name.toLowerCase(Locale.ROOT);
         if (tables.get(TABLE, key) == null) {
             return failed(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
                             + "xmpp callbridge list");
         }
@@ -171,11 +171,12 @@ public final class TableCallBridges implements CallBridges {
     private CompletionStage<CallBridge> write(String name, Secret secret, boolean sameIsFine) {
         String key = name.toLowerCase(Locale.ROOT);
         if (key.length() > NAME_LIMIT || !NAME.matcher(key).matches()) {
-            return failed(reasonAgainst(name));
+            return failed(invalidNameMessage(name));
         }
-        if (tables.rows(TABLE).size() >= LIMIT && tables.get(TABLE, key) == null) {
+        if (tables.rows(TABLE).size() >= MAX_CALL_BRIDGES && tables.get(TABLE, key) == null) {
             return failed(
-                    Obstacle.CONFLICT, "there are " + LIMIT + " call bridges, which is the limit; delete one first");
+                    ErrorCategory.CONFLICT,
+                    "there are " + MAX_CALL_BRIDGES + " call bridges, which is the limit; delete one first");
         }
         Change change = DeletedNames.requireClean(Change.of().put(TABLE, key, encoded(secret), Change.ABSENT), key)
                 .build();
@@ -193,7 +194,7 @@ public final class TableCallBridges implements CallBridges {
             return CompletableFuture.completedFuture(existing);
         }
         return failed(
-                Obstacle.CONFLICT,
+                ErrorCategory.CONFLICT,
                 "call bridge " + key + " exists already"
                         + (sameIsFine ? " with another secret" : ", on all nodes")
                         + "; to replace it, type: xmpp callbridge del " + key);
@@ -209,7 +210,7 @@ public final class TableCallBridges implements CallBridges {
         return owner;
     }
 
-    private static String reasonAgainst(String name) {
+    private static String invalidNameMessage(String name) {
         int dot = name.indexOf('.');
         if (dot > 0) {
             return "a call bridge's name has no domain part: \"" + shortened(name.substring(0, dot)) + "\", not \""
@@ -259,10 +260,10 @@ public final class TableCallBridges implements CallBridges {
     }
 
     private static <T> CompletionStage<T> failed(String message) {
-        return failed(Obstacle.INVALID, message);
+        return failed(ErrorCategory.INVALID, message);
     }
 
-    private static <T> CompletionStage<T> failed(Obstacle obstacle, String message) {
-        return CompletableFuture.failedFuture(new CallBridgeException(obstacle, message));
+    private static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
+        return CompletableFuture.failedFuture(new CallBridgeException(category, message));
     }
 }

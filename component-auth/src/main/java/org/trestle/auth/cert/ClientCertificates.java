@@ -88,7 +88,7 @@ public final class ClientCertificates {
     }
 
     /** Returns the earliest expiry on the certification path to a trusted CA, or null if there is no path. */
-    public @Nullable Instant until(List<X509Certificate> chain) {
+    public @Nullable Instant expiry(List<X509Certificate> chain) {
         return path(chain).stream()
                 .map(certificate -> certificate.getNotAfter().toInstant())
                 .min(Instant::compareTo)

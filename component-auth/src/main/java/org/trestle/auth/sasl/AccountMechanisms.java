@@ -6,8 +6,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.AnonymousLogins;
-import org.trestle.auth.attempts.Attempts;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.Credentials;
@@ -42,7 +42,7 @@ public final class AccountMechanisms implements SaslMechanisms {
     private final Decoys decoys;
     private final PasswordCheck passwords;
     private final ClientCertificates certificates;
-    private final Attempts attempts;
+    private final LoginRateLimiter attempts;
     private final SecureRandom random;
     private final Anonymous anonymous;
 
@@ -52,19 +52,26 @@ public final class AccountMechanisms implements SaslMechanisms {
      * @param domains tests whether a domain allows it
      * @param logins the rate limiter
      */
-    public record Anonymous(Predicate<String> domains, AnonymousLogins logins) {}
+    public record Anonymous(Predicate<String> domains, AnonymousLoginLimiter logins) {}
 
-    public AccountMechanisms(Keys keys, ClientCertificates certificates, Attempts attempts, SecureRandom random) {
+    public AccountMechanisms(
+            Keys keys, ClientCertificates certificates, LoginRateLimiter attempts, SecureRandom random) {
         this(
                 keys,
                 certificates,
                 attempts,
                 random,
-                new Anonymous(domain -> false, new AnonymousLogins(AnonymousLogins.Limits.DEFAULT, System::nanoTime)));
+                new Anonymous(
+                        domain -> false,
+                        new AnonymousLoginLimiter(AnonymousLoginLimiter.Limits.DEFAULT, System::nanoTime)));
     }
 
     public AccountMechanisms(
-            Keys keys, ClientCertificates certificates, Attempts attempts, SecureRandom random, Anonymous anonymous) {
+            Keys keys,
+            ClientCertificates certificates,
+            LoginRateLimiter attempts,
+            SecureRandom random,
+            Anonymous anonymous) {
         this.credentials = keys.credentials();
         this.decoys = new Decoys(keys.clusterKey(), KeyDerivation.ITERATIONS);
         this.passwords = new PasswordCheck(credentials, decoys, keys.derivation());
@@ -103,19 +110,19 @@ public final class AccountMechanisms implements SaslMechanisms {
             return new ExternalExchange(
                     offer.certified(),
                     credentials,
-                    certificates.until(offer.channel().certificates()));
+                    certificates.expiry(offer.channel().certificates()));
         }
         if (mechanism.equals(ANONYMOUS)) {
             return new AnonymousExchange(anonymous.logins(), offer.channel().peer());
         }
-        Attempts.Try attempt = attempts.begin(offer.channel().peer());
+        LoginRateLimiter.Attempt attempt = attempts.begin(offer.channel().peer());
         if (mechanism.equals(PLAIN)) {
             return new PlainExchange(offer.domain(), passwords, attempt);
         }
         for (ScramHash hash : ScramHash.values()) {
             boolean plus = mechanism.equals(hash.plusMechanism());
             if (plus || mechanism.equals(hash.mechanism())) {
-                ScramServer.Terms terms = new ScramServer.Terms(
+                ScramServer.Parameters terms = new ScramServer.Parameters(
                         hash, plus, offer.channel().bindings(), offer.mechanisms(), offer.domain(), nonce());
                 return new ScramExchange(new ScramServer(terms, credentials, decoys), attempt);
             }

@@ -5,15 +5,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AnonymousNames;
-import org.trestle.auth.attempts.AnonymousLogins;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 
 /** ANONYMOUS (RFC 4505). Every client gets a generated name, and its trace information is discarded. */
 final class AnonymousExchange implements SaslExchange {
-    private final AnonymousLogins logins;
+    private final AnonymousLoginLimiter logins;
     private final @Nullable InetAddress peer;
 
-    AnonymousExchange(AnonymousLogins logins, @Nullable InetAddress peer) {
+    AnonymousExchange(AnonymousLoginLimiter logins, @Nullable InetAddress peer) {
         this.logins = logins;
         this.peer = peer;
     }
@@ -21,7 +21,7 @@ final class AnonymousExchange implements SaslExchange {
     @Override
     public CompletionStage<SaslStep> respond(byte[] trace) {
         return CompletableFuture.completedFuture(
-                logins.take(peer)
+                logins.tryAcquire(peer)
                         ? new SaslStep.Success(new byte[0], AnonymousNames.next())
                         : SaslStep.Failure.of(LoginRefusal.TOO_MANY_ANONYMOUS, null));
     }

@@ -53,7 +53,7 @@ final class ExternalExchange implements SaslExchange {
         }
         if (existing.isEmpty()) {
             SaslStep barred = accounts.size() == 1 ? barred(accounts.get(0)) : null;
-            return barred != null ? barred : failure(LoginRefusal.CERTIFICATE, LoginRefusal.CERTIFICATE.told());
+            return barred != null ? barred : failure(LoginRefusal.CERTIFICATE, LoginRefusal.CERTIFICATE.peerText());
         }
         if (existing.size() > 1) {
             return failure(
@@ -73,13 +73,13 @@ final class ExternalExchange implements SaslExchange {
     }
 
     private @Nullable SaslStep barred(String jid) {
-        Credentials.Closed closed;
+        Credentials.BlockedAccount closed;
         try {
-            closed = credentials.closed(jid);
+            closed = credentials.blocked(jid);
         } catch (IllegalStateException unreadable) {
             return null;
         }
-        return closed == null ? null : SaslStep.Failure.of(closed.bar().refusal(), jid);
+        return closed == null ? null : SaslStep.Failure.of(closed.reason().refusal(), jid);
     }
 
     private static @Nullable String jid(byte[] authzid) {

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.Attempts;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.PasswordCheck;
@@ -16,11 +16,11 @@ final class PlainExchange implements SaslExchange {
 
     private final String domain;
     private final PasswordCheck check;
-    private final Attempts.Try attempt;
+    private final LoginRateLimiter.Attempt attempt;
     private boolean asked;
     private boolean over;
 
-    PlainExchange(String domain, PasswordCheck check, Attempts.Try attempt) {
+    PlainExchange(String domain, PasswordCheck check, LoginRateLimiter.Attempt attempt) {
         this.domain = domain;
         this.check = check;
         this.attempt = attempt;
@@ -53,7 +53,7 @@ final class PlainExchange implements SaslExchange {
         if (!message.authzid().isEmpty() && !Prepared.isBareJid(message.authzid(), jid)) {
             return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
-        if (!attempt.take(jid)) {
+        if (!attempt.tryAcquire(jid)) {
             return CompletableFuture.completedFuture(SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid));
         }
         return check.check(jid, password)
@@ -63,9 +63,9 @@ final class PlainExchange implements SaslExchange {
 
     private SaslStep outcome(String username, Optional<LoginRefusal> refusal) {
         if (refusal.filter(LoginRefusal::isGuess).isPresent()) {
-            attempt.wrong();
+            attempt.failed();
         } else {
-            attempt.right();
+            attempt.succeeded();
         }
         return refusal.<SaslStep>map(cause -> SaslStep.Failure.of(cause, account(username)))
                 .orElseGet(() -> new SaslStep.Success(new byte[0], username));
@@ -76,7 +76,7 @@ final class PlainExchange implements SaslExchange {
     }
 
     private SaslStep busy(String jid, Throwable failure) {
-        attempt.undone();
+        attempt.cancelled();
         LOG.debug("cannot check a password now", failure);
         return new SaslStep.Failure(LoginRefusal.UNAVAILABLE, "the server is busy; try again in a moment", jid);
     }

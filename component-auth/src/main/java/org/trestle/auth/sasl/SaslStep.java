@@ -48,7 +48,7 @@ public sealed interface SaslStep {
 
         /** Creates a failure with the cause's default text. */
         public static Failure of(LoginRefusal cause, @Nullable String account) {
-            return new Failure(cause, cause.told(), account);
+            return new Failure(cause, cause.peerText(), account);
         }
 
         /** The element name of RFC 6120 section 6.5. */

@@ -2,7 +2,7 @@ package org.trestle.auth.sasl;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.auth.attempts.Attempts;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.scram.ScramReply;
 import org.trestle.auth.scram.ScramServer;
@@ -18,11 +18,11 @@ final class ScramExchange implements SaslExchange {
     }
 
     private final ScramServer server;
-    private final Attempts.Try attempt;
+    private final LoginRateLimiter.Attempt attempt;
     private Awaited awaited = Awaited.INITIAL;
     private String jid = "";
 
-    ScramExchange(ScramServer server, Attempts.Try attempt) {
+    ScramExchange(ScramServer server, LoginRateLimiter.Attempt attempt) {
         this.server = server;
         this.attempt = attempt;
     }
@@ -46,18 +46,18 @@ final class ScramExchange implements SaslExchange {
 
     /** Applies the rate limit here, because only this step tells a peer whether its password is correct. */
     private SaslStep last(byte[] response) {
-        if (!attempt.take(jid)) {
+        if (!attempt.tryAcquire(jid)) {
             awaited = Awaited.NOTHING;
             return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
         }
         ScramReply reply = server.last(response);
         if (reply instanceof ScramReply.Proven) {
-            attempt.right();
+            attempt.succeeded();
         } else if (reply instanceof ScramReply.Refused refused
                 && refused.cause().isGuess()) {
-            attempt.wrong();
+            attempt.failed();
         } else {
-            attempt.undone();
+            attempt.cancelled();
         }
         return answer(reply);
     }

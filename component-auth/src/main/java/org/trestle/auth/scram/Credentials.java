@@ -16,7 +16,7 @@ public interface Credentials {
     ScramKeys keys(String jid);
 
     /** The reason why an existing account may not log in. */
-    enum Bar {
+    enum BlockReason {
         /** An administrator has disabled it. */
         DISABLED(LoginRefusal.DISABLED),
         /** It has expired. */
@@ -24,7 +24,7 @@ public interface Credentials {
 
         private final LoginRefusal refusal;
 
-        Bar(LoginRefusal refusal) {
+        BlockReason(LoginRefusal refusal) {
             this.refusal = refusal;
         }
 
@@ -38,21 +38,21 @@ public interface Credentials {
      * An account that may not log in. Its keys are included, because a client that knows the password may learn the
      * reason.
      */
-    record Closed(ScramKeys keys, Bar bar) {}
+    record BlockedAccount(ScramKeys keys, BlockReason reason) {}
 
     /**
      * Returns the account if it exists but may not log in. Otherwise returns null, and {@link #keys} tells whether it
      * exists.
      */
-    default @Nullable Closed closed(String jid) {
+    default @Nullable BlockedAccount blocked(String jid) {
         return null;
     }
 
     /**
-     * Called after a correct password whose alternate form has no keys yet ({@link ScramKeys#other}), so that the store
+     * Called after a correct password whose alternate form has no keys yet ({@link ScramKeys#alternate}), so that the store
      * can add them. Does not block.
      *
      * @param password the prepared password
      */
-    default void addOther(String jid, String password) {}
+    default void addAlternateKeys(String jid, String password) {}
 }

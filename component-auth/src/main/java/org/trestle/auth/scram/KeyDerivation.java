@@ -28,7 +28,7 @@ public final class KeyDerivation implements AutoCloseable {
     public static final int ITERATIONS = 4096;
 
     /** The default queue capacity. */
-    public static final int QUEUE = 1024;
+    public static final int DEFAULT_QUEUE_CAPACITY = 1024;
 
     static final int SALT_OCTETS = 16;
 
@@ -53,7 +53,7 @@ public final class KeyDerivation implements AutoCloseable {
 
     /** Creates an instance with one thread per processor and the default queue. */
     public static KeyDerivation standard(SecureRandom random) {
-        return new KeyDerivation(random, Runtime.getRuntime().availableProcessors(), QUEUE);
+        return new KeyDerivation(random, Runtime.getRuntime().availableProcessors(), DEFAULT_QUEUE_CAPACITY);
     }
 
     /** Derives keys with new salts from a prepared password. */
@@ -77,32 +77,32 @@ public final class KeyDerivation implements AutoCloseable {
                 key(ScramHash.SHA_1, password, salt(), ITERATIONS),
                 key(ScramHash.SHA_256, password, salt(), ITERATIONS),
                 key(ScramHash.SHA_512, password, salt(), ITERATIONS));
-        return withOtherNow(keys, password);
+        return withAlternateNow(keys, password);
     }
 
     /** Adds the keys for the alternate form of the password, which must match the account's keys. */
-    public CompletionStage<ScramKeys> withOther(ScramKeys keys, String password) {
-        return submit(() -> withOtherNow(keys, password));
+    public CompletionStage<ScramKeys> withAlternate(ScramKeys keys, String password) {
+        return submit(() -> withAlternateNow(keys, password));
     }
 
     /** Returns whether this password, which matches the keys, has an alternate form whose keys are missing. */
-    static boolean lacksOther(ScramKeys keys, String password) {
-        return keys.other() == null && !SaslPrep.of(password).equals(password);
+    static boolean lacksAlternate(ScramKeys keys, String password) {
+        return keys.alternate() == null && !SaslPrep.of(password).equals(password);
     }
 
-    private static ScramKeys withOtherNow(ScramKeys keys, String password) {
-        if (!lacksOther(keys, password)) {
+    private static ScramKeys withAlternateNow(ScramKeys keys, String password) {
+        if (!lacksAlternate(keys, password)) {
             return keys;
         }
         String prepared = SaslPrep.of(password);
         // The password may have been set with the plain characters and typed now with the compatibility characters, or
         // the reverse.
         String other = matchesNow(keys.sha1(), password) ? prepared : password;
-        return keys.withOther(
-                new ScramKeys(again(keys.sha1(), other), again(keys.sha256(), other), again(keys.sha512(), other)));
+        return keys.withAlternate(new ScramKeys(
+                rederive(keys.sha1(), other), rederive(keys.sha256(), other), rederive(keys.sha512(), other)));
     }
 
-    private static ScramKey again(ScramKey key, String password) {
+    private static ScramKey rederive(ScramKey key, String password) {
         return key(key.hash(), password, key.salt(), key.iterations());
     }
 
@@ -118,8 +118,8 @@ public final class KeyDerivation implements AutoCloseable {
     }
 
     private static boolean matchesEither(ScramKeys keys, String password) {
-        byte[] storedKey = again(keys.sha256(), password).storedKey();
-        ScramKeys other = keys.other();
+        byte[] storedKey = rederive(keys.sha256(), password).storedKey();
+        ScramKeys other = keys.alternate();
         byte[] otherKey = (other == null ? keys : other).sha256().storedKey();
         boolean fits = MessageDigest.isEqual(storedKey, keys.sha256().storedKey());
         boolean fitsOther = MessageDigest.isEqual(storedKey, otherKey);
@@ -128,7 +128,7 @@ public final class KeyDerivation implements AutoCloseable {
 
     /** Whether a key was made from exactly this password. */
     public static boolean matchesNow(ScramKey key, String password) {
-        return MessageDigest.isEqual(again(key, password).storedKey(), key.storedKey());
+        return MessageDigest.isEqual(rederive(key, password).storedKey(), key.storedKey());
     }
 
     /** RFC 5802 section 3, on the calling thread. */

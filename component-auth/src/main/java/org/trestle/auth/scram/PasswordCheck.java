@@ -27,15 +27,15 @@ public final class PasswordCheck {
      */
     public CompletionStage<Optional<LoginRefusal>> check(String jid, String password) {
         ScramKeys keys;
-        Credentials.Closed closed;
+        Credentials.BlockedAccount closed;
         try {
             keys = credentials.keys(jid);
-            closed = keys == null ? credentials.closed(jid) : null;
+            closed = keys == null ? credentials.blocked(jid) : null;
         } catch (IllegalStateException unreadable) {
             return CompletableFuture.failedFuture(unreadable);
         }
         if (closed != null) {
-            LoginRefusal bar = closed.bar().refusal();
+            LoginRefusal bar = closed.reason().refusal();
             return derivation
                     .matches(closed.keys(), password)
                     .thenApply(fits -> Optional.of(fits ? bar : LoginRefusal.WRONG_PASSWORD));
@@ -46,8 +46,8 @@ public final class PasswordCheck {
             if (!fits || keys == null) {
                 return Optional.of(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
             }
-            if (KeyDerivation.lacksOther(keys, password)) {
-                credentials.addOther(jid, password);
+            if (KeyDerivation.lacksAlternate(keys, password)) {
+                credentials.addAlternateKeys(jid, password);
             }
             return Optional.empty();
         });

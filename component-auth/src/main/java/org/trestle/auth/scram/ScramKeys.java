@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One password's keys for every offered hash function.
  *
- * @param other the keys for the SASLprep form of the password if that differs, because clients may compute their proof
+ * @param alternate the keys for the SASLprep form of the password if that differs, because clients may compute their proof
  *     from either form. Salts and iterations are the same, because the client receives them before its proof shows
  *     which form it uses. Null if the forms are equal, or if the password has not been entered since these keys were
  *     introduced
@@ -17,7 +17,7 @@ public record ScramKeys(
         ScramKey sha1,
         ScramKey sha256,
         ScramKey sha512,
-        @Nullable ScramKeys other) {
+        @Nullable ScramKeys alternate) {
 
     public ScramKeys {
         if (sha1.hash() != ScramHash.SHA_1
@@ -25,7 +25,7 @@ public record ScramKeys(
                 || sha512.hash() != ScramHash.SHA_512) {
             throw new IllegalArgumentException("the keys do not match their hash functions");
         }
-        if (other != null && (other.other != null || !haveSameSalts(other, sha1, sha256, sha512))) {
+        if (alternate != null && (alternate.alternate != null || !haveSameSalts(alternate, sha1, sha256, sha512))) {
             throw new IllegalArgumentException("the alternate keys must have the same salts");
         }
     }
@@ -45,8 +45,8 @@ public record ScramKeys(
     }
 
     /** Returns these keys together with the alternate keys. */
-    public ScramKeys withOther(ScramKeys other) {
-        return new ScramKeys(sha1, sha256, sha512, other);
+    public ScramKeys withAlternate(ScramKeys alternate) {
+        return new ScramKeys(sha1, sha256, sha512, alternate);
     }
 
     /** The key for a hash function. */

@@ -26,7 +26,7 @@ public sealed interface ScramReply {
 
         /** Creates a refusal with the cause's default text. */
         Refused(LoginRefusal cause) {
-            this(cause, cause.told());
+            this(cause, cause.peerText());
         }
     }
 }

@@ -25,7 +25,7 @@ public final class ScramServer {
      * @param mechanisms the offered mechanisms, for downgrade protection (XEP-0474); empty to omit it
      * @param nonce the server's part of the nonce: at least 18 new random bytes in base64
      */
-    public record Terms(
+    public record Parameters(
             ScramHash hash,
             boolean plus,
             ChannelBindings bindings,
@@ -33,7 +33,7 @@ public final class ScramServer {
             String domain,
             String nonce) {}
 
-    private final Terms terms;
+    private final Parameters parameters;
     private final Credentials credentials;
     private final Decoys decoys;
 
@@ -45,10 +45,10 @@ public final class ScramServer {
     private String username = "";
     private String serverFirst = "";
     private boolean known;
-    private Credentials.@Nullable Bar bar;
+    private Credentials.@Nullable BlockReason blockReason;
 
-    public ScramServer(Terms terms, Credentials credentials, Decoys decoys) {
-        this.terms = terms;
+    public ScramServer(Parameters parameters, Credentials credentials, Decoys decoys) {
+        this.parameters = parameters;
         this.credentials = credentials;
         this.decoys = decoys;
     }
@@ -58,7 +58,7 @@ public final class ScramServer {
         ClientFirst parsed = ClientFirst.parse(message);
         if (parsed == null) {
             return malformed(
-                    "malformed client-first-message for " + terms.hash().mechanism());
+                    "malformed client-first-message for " + parameters.hash().mechanism());
         }
         Refused mismatch = checkBinding(parsed);
         if (mismatch != null) {
@@ -69,7 +69,7 @@ public final class ScramServer {
         } catch (IllegalArgumentException notAName) {
             return malformed(String.valueOf(notAName.getMessage()));
         }
-        String jid = username + "@" + terms.domain();
+        String jid = username + "@" + parameters.domain();
         if (parsed.authzid() != null && !Prepared.isBareJid(parsed.authzid(), jid)) {
             return new Refused(
                     LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
@@ -86,9 +86,9 @@ public final class ScramServer {
         opening = null;
         if (parsed == null || begun == null || expected == null || other == null) {
             return malformed(
-                    "malformed client-final-message for " + terms.hash().mechanism());
+                    "malformed client-final-message for " + parameters.hash().mechanism());
         }
-        if (!parsed.nonce().equals(begun.nonce() + terms.nonce())) {
+        if (!parsed.nonce().equals(begun.nonce() + parameters.nonce())) {
             return unbound("the nonce is not the one of this exchange");
         }
         byte[] binding = expectedBinding(begun);
@@ -102,42 +102,45 @@ public final class ScramServer {
         if (!known || !(fits || fitsOther)) {
             return new Refused(known ? LoginRefusal.WRONG_PASSWORD : LoginRefusal.NO_ACCOUNT);
         }
-        if (bar != null) {
-            return new Refused(bar.refusal());
+        if (blockReason != null) {
+            return new Refused(blockReason.refusal());
         }
-        byte[] signature = terms.hash().hmac((fits ? expected : other).serverKey(), authMessage);
+        byte[] signature = parameters.hash().hmac((fits ? expected : other).serverKey(), authMessage);
         String verifier = "v=" + Base64.getEncoder().encodeToString(signature);
         return new Proven(verifier.getBytes(StandardCharsets.US_ASCII), username);
     }
 
     private ScramReply answer(ClientFirst parsed, String jid) {
         ScramKey decoy = decoys.key(
-                terms.hash(), jid); // always computed, so that timing does not reveal whether the account exists
+                parameters.hash(), jid); // always computed, so that timing does not reveal whether the account exists
         ScramKeys keys;
         try {
             keys = credentials.keys(jid);
-            Credentials.Closed closed = keys == null ? credentials.closed(jid) : null;
+            Credentials.BlockedAccount closed = keys == null ? credentials.blocked(jid) : null;
             if (closed != null) {
                 keys = closed.keys();
-                bar = closed.bar();
+                blockReason = closed.reason();
             }
         } catch (IllegalStateException unreadable) {
             return new Refused(LoginRefusal.UNAVAILABLE, "the account cannot be read at the moment");
         }
-        ScramKey own = keys == null ? null : keys.of(terms.hash());
+        ScramKey own = keys == null ? null : keys.of(parameters.hash());
         known = own != null;
         ScramKey chosen = own == null ? decoy : own;
         key = chosen;
-        ScramKey other =
-                keys == null || keys.other() == null ? null : keys.other().of(terms.hash());
+        ScramKey other = keys == null || keys.alternate() == null
+                ? null
+                : keys.alternate().of(parameters.hash());
         otherKey = other == null ? decoy : other;
         opening = parsed;
-        serverFirst = "r=" + parsed.nonce() + terms.nonce() + ",s="
+        serverFirst = "r=" + parsed.nonce() + parameters.nonce() + ",s="
                 + Base64.getEncoder().encodeToString(chosen.salt()) + ",i=" + chosen.iterations();
-        if (!terms.mechanisms().isEmpty()) {
+        if (!parameters.mechanisms().isEmpty()) {
             serverFirst += ",h="
                     + OfferHash.of(
-                            terms.hash(), terms.mechanisms(), terms.bindings().types());
+                            parameters.hash(),
+                            parameters.mechanisms(),
+                            parameters.bindings().types());
         }
         return new ServerFirst(serverFirst.getBytes(StandardCharsets.US_ASCII), jid);
     }
@@ -145,13 +148,13 @@ public final class ScramServer {
     /** RFC 5802 section 6. */
     private @Nullable Refused checkBinding(ClientFirst parsed) {
         boolean binds = parsed.binding() == 'p';
-        if (binds != terms.plus()) {
+        if (binds != parameters.plus()) {
             return malformed(
-                    terms.plus()
+                    parameters.plus()
                             ? "a mechanism with -PLUS needs channel binding"
                             : "channel binding needs the mechanism with -PLUS");
         }
-        List<String> types = terms.bindings().types();
+        List<String> types = parameters.bindings().types();
         if (binds && !types.contains(parsed.bindingType())) {
             return unbound("this channel is bound by " + String.join(" or ", types) + " only");
         }
@@ -172,7 +175,7 @@ public final class ScramServer {
         if (type == null) {
             return header;
         }
-        byte[] data = terms.bindings().data(type);
+        byte[] data = parameters.bindings().data(type);
         if (data == null) {
             return null;
         }
@@ -183,14 +186,14 @@ public final class ScramServer {
     }
 
     private boolean proves(ScramKey expected, byte[] authMessage, byte[] proof) {
-        byte[] clientKey = terms.hash().hmac(expected.storedKey(), authMessage);
+        byte[] clientKey = parameters.hash().hmac(expected.storedKey(), authMessage);
         if (proof.length != clientKey.length) {
             return false;
         }
         for (int i = 0; i < clientKey.length; i++) {
             clientKey[i] ^= proof[i];
         }
-        return MessageDigest.isEqual(terms.hash().hash(clientKey), expected.storedKey());
+        return MessageDigest.isEqual(parameters.hash().hash(clientKey), expected.storedKey());
     }
 
     private static Refused malformed(String text) {

@@ -92,14 +92,14 @@ final class AccountRowsTest {
 
     @Test
     void whetherAnAccountMayBeUsed() {
-        assertEquals("0100", hex(Standing.ORDINARY.encode()));
-        assertEquals("0101", hex(new Standing(true, null).encode()));
-        assertEquals("01020000000102030405", hex(Standing.guest(THEN).encode()));
-        assertEquals(new Standing(true, THEN), Standing.decode(row("01030000000102030405")));
-        assertEquals(Standing.ORDINARY, Standing.decode(row("0100")));
+        assertEquals("0100", hex(AccountStatus.DEFAULT.encode()));
+        assertEquals("0101", hex(new AccountStatus(true, null).encode()));
+        assertEquals("01020000000102030405", hex(AccountStatus.guest(THEN).encode()));
+        assertEquals(new AccountStatus(true, THEN), AccountStatus.decode(row("01030000000102030405")));
+        assertEquals(AccountStatus.DEFAULT, AccountStatus.decode(row("0100")));
         for (String unreadable :
                 new String[] {"", "01", "0200", "010000", "010200000001020304", "0102000000010203040506"}) {
-            assertEquals(new Standing(true, null), Standing.decode(row(unreadable)), unreadable);
+            assertEquals(new AccountStatus(true, null), AccountStatus.decode(row(unreadable)), unreadable);
         }
     }
 
@@ -122,11 +122,12 @@ final class AccountRowsTest {
     @Test
     void theKeysOfAnotherForm() {
         LocalTables tables = new LocalTables();
-        ScramKeys both = keys().withOther(keys());
-        tables.commit(OtherForm.write(Change.of(), JID, both, tables).build());
+        ScramKeys both = keys().withAlternate(keys());
+        tables.commit(
+                AlternatePasswordKeys.write(Change.of(), JID, both, tables).build());
         assertEquals("01" + KEYS, stored(tables, "of-account.other-form"));
-        ScramKeys other =
-                Objects.requireNonNull(OtherForm.with(keys(), tables, JID).other());
+        ScramKeys other = Objects.requireNonNull(
+                AlternatePasswordKeys.with(keys(), tables, JID).alternate());
         assertTrue(other.hasSaltsOf(keys()));
     }
 }

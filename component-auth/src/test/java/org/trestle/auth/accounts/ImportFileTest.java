@@ -53,7 +53,7 @@ final class ImportFileTest {
             assertEquals(List.of(), read.errors(), text.toString());
             assertEquals(
                     USERS,
-                    read.wanted().stream()
+                    read.entries().stream()
                             .map(each -> List.of(each.jid(), each.password()))
                             .toList(),
                     text.toString());
@@ -79,7 +79,7 @@ final class ImportFileTest {
     void aCodePageIsRefusedWhereItMatters() throws Exception {
         byte[] file = "anna@x,plain\njürgen@x,one\nli@x,Grüße\n".getBytes(Charset.forName("windows-1252"));
         ImportFile read = ImportFile.read(file, DOMAINS);
-        assertEquals(1, read.wanted().size());
+        assertEquals(1, read.entries().size());
         assertEquals(2, read.refused());
         assertTrue(read.errors().get(0).toString().startsWith("line 2: not UTF-8; save the file as UTF-8"));
     }
@@ -97,12 +97,12 @@ final class ImportFileTest {
     void peopleWhoWriteFromRightToLeftSaveTheSameTable(String text) throws Exception {
         ImportFile read = ImportFile.read(text.getBytes(StandardCharsets.UTF_8), DOMAINS);
         assertEquals(List.of(), read.errors());
-        assertEquals("anna@x", read.wanted().get(0).jid());
-        assertEquals("one", read.wanted().get(0).password());
+        assertEquals("anna@x", read.entries().get(0).jid());
+        assertEquals("one", read.entries().get(0).password());
     }
 
     @Test
-    void aWorkbookIsCalledOne() throws Exception {
+    void recognizesAWorkbook() throws Exception {
         for (byte[] begin : List.of(new byte[] {'P', 'K', 3, 4, 0}, new byte[] {-48, -49, 17, -32, -95, 0})) {
             ImportFile read = ImportFile.read(begin, DOMAINS);
             assertTrue(read.errors().get(0).toString().contains("this is a workbook"), read.toString());

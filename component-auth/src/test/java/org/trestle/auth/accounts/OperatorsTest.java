@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.LocalTables;
@@ -33,18 +33,18 @@ final class OperatorsTest {
         return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     }
 
-    private static void assertFails(Obstacle obstacle, String words, CompletionStage<?> stage) {
+    private static void assertFails(ErrorCategory category, String words, CompletionStage<?> stage) {
         Throwable cause =
                 assertThrows(ExecutionException.class, () -> got(stage)).getCause();
         AccountException refused = (AccountException) cause;
-        assertEquals(obstacle, refused.obstacle(), refused.getMessage());
+        assertEquals(category, refused.category(), refused.getMessage());
         assertTrue(String.valueOf(refused.getMessage()).contains(words), refused.getMessage());
     }
 
     @Test
-    void theyComeAndGo() throws Exception {
+    void addsAndDeletesAccounts() throws Exception {
         for (Operator.Role role : Operator.Role.values()) {
-            got(operators.add("Of-" + role.word(), role, "secret"));
+            got(operators.add("Of-" + role.label(), role, "secret"));
         }
         assertEquals(
                 List.of(
@@ -68,20 +68,20 @@ final class OperatorsTest {
     }
 
     @Test
-    void whatCannotBeDoneIsSaid() throws Exception {
+    void failuresAreExplained() throws Exception {
         got(operators.add("ops", Operator.Role.API, "secret"));
-        assertFails(Obstacle.CONFLICT, "user passwd ops", operators.add("OPS", Operator.Role.ADMIN, "secret"));
-        assertFails(Obstacle.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "secret"));
-        assertFails(Obstacle.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "secret"));
-        assertFails(Obstacle.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "secret"));
-        assertFails(Obstacle.INVALID, "the password is empty", operators.add("a", Operator.Role.ADMIN, ""));
-        assertFails(Obstacle.MISSING, "user list", operators.passwd("nobody", "secret"));
-        assertFails(Obstacle.MISSING, "user list", operators.del("nobody"));
+        assertFails(ErrorCategory.CONFLICT, "user passwd ops", operators.add("OPS", Operator.Role.ADMIN, "secret"));
+        assertFails(ErrorCategory.INVALID, "xmpp user", operators.add("a@example.com", Operator.Role.ADMIN, "secret"));
+        assertFails(ErrorCategory.INVALID, "must not contain :", operators.add("a:b", Operator.Role.ADMIN, "secret"));
+        assertFails(ErrorCategory.INVALID, "the user name is empty", operators.add("", Operator.Role.ADMIN, "secret"));
+        assertFails(ErrorCategory.INVALID, "the password is empty", operators.add("a", Operator.Role.ADMIN, ""));
+        assertFails(ErrorCategory.MISSING, "user list", operators.passwd("nobody", "secret"));
+        assertFails(ErrorCategory.MISSING, "user list", operators.del("nobody"));
         assertNull(operators.find("a@b"));
     }
 
     @Test
-    void nobodyIsLetInByARowOfALaterVersion() throws Exception {
+    void aRowOfANewerVersionPermitsNoLogin() throws Exception {
         got(operators.add("ops", Operator.Role.API, "secret"));
         byte[] row = Objects.requireNonNull(tables.get(Operators.TABLE, "ops"))
                 .value()
@@ -99,6 +99,6 @@ final class OperatorsTest {
     void olderNodesSeeNothingOfThem() throws Exception {
         got(operators.add("ops", Operator.Role.ADMIN, "5 m² Garten"));
         assertEquals(List.of(), tables.rows(TableAccounts.TABLE));
-        assertTrue(tables.names().stream().noneMatch(name -> name.startsWith(Accounts.BELONGINGS)));
+        assertTrue(tables.names().stream().noneMatch(name -> name.startsWith(Accounts.DATA_TABLE_PREFIX)));
     }
 }

@@ -76,7 +76,7 @@ final class TableAccountsTest {
     }
 
     @Test
-    void whatBelongsToAnAccountGoesWithIt() throws Exception {
+    void accountDataIsDeletedWithTheAccount() throws Exception {
         got(accounts.add("al@trestle.test", "one", false));
         got(accounts.add("alice@trestle.test", "one", false));
         for (String key : List.of("al@trestle.test", "al@trestle.test/1", "alice@trestle.test/1")) {
@@ -96,9 +96,9 @@ final class TableAccountsTest {
     }
 
     @Test
-    void whatWasWrittenLateForAnAccountIsNotItsSuccessors() throws Exception {
+    void aNewAccountDoesNotInheritOrphanedRows() throws Exception {
         Change.Builder many = Change.of();
-        for (int i = 0; i < Belongings.ONE_CHANGE + 1; i++) {
+        for (int i = 0; i < AccountData.MAX_ROWS_PER_CHANGE + 1; i++) {
             many.put("of-account.things", "al@trestle.test/" + i, new byte[1]);
         }
         got(tables.commit(many.build()));
@@ -139,8 +139,8 @@ final class TableAccountsTest {
                 .build());
         assertFalse(fits("old@trestle.test", "5 m2"));
         CompletableFuture<Void> completed = new CompletableFuture<>();
-        tables.watch(OtherForm.TABLE, (before, after) -> completed.complete(null));
-        accounts.addOther("old@trestle.test", "5 m\u00b2");
+        tables.watch(AlternatePasswordKeys.TABLE, (before, after) -> completed.complete(null));
+        accounts.addAlternateKeys("old@trestle.test", "5 m\u00b2");
         completed.get(30, TimeUnit.SECONDS);
         assertTrue(fits("old@trestle.test", "5 m2"));
         got(accounts.admin("old@trestle.test", false));
@@ -149,21 +149,21 @@ final class TableAccountsTest {
 
     /** An older node writes only the account's row. */
     @Test
-    void theOtherFormOfAnotherPasswordCountsNoLonger() throws Exception {
+    void staleAlternateKeysAreIgnored() throws Exception {
         got(accounts.add("alice@trestle.test", "5 m\u00b2", false));
         assertTrue(fits("alice@trestle.test", "5 m2"));
-        Row before = Objects.requireNonNull(tables.get(OtherForm.TABLE, "alice@trestle.test"));
+        Row before = Objects.requireNonNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
         ScramKeys fresh = got(derivation.keys("another"));
         got(tables.commit(Change.of()
                 .put("users", "alice@trestle.test", new AccountRow(false, fresh).encode())
                 .build()));
-        assertEquals(before, tables.get(OtherForm.TABLE, "alice@trestle.test"));
+        assertEquals(before, tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
         assertFalse(fits("alice@trestle.test", "5 m2"));
         got(accounts.passwd("alice@trestle.test", "plain"));
-        assertNull(tables.get(OtherForm.TABLE, "alice@trestle.test"));
+        assertNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
         got(accounts.passwd("alice@trestle.test", "\u00bd"));
         got(accounts.del("alice@trestle.test"));
-        assertNull(tables.get(OtherForm.TABLE, "alice@trestle.test"));
+        assertNull(tables.get(AlternatePasswordKeys.TABLE, "alice@trestle.test"));
     }
 
     @Test
@@ -196,7 +196,7 @@ final class TableAccountsTest {
     }
 
     @Test
-    void rowsThatCannotBeReadAreSaidToBe() throws Exception {
+    void unreadableRowsAreReported() throws Exception {
         for (byte[] value : List.of(new byte[0], new byte[] {1}, new byte[] {1, 0}, new byte[] {9, 0, 1, 2, 3})) {
             got(tables.commit(Change.of().put("users", "x@y", value).build()));
             IllegalStateException unreadable = assertThrows(IllegalStateException.class, () -> accounts.keys("x@y"));
@@ -252,22 +252,22 @@ final class TableAccountsTest {
     }
 
     @Test
-    void importsInBatchesAndTellsOfEach() throws Exception {
+    void importsInBatchesAndReportsProgress() throws Exception {
         StringBuilder file = new StringBuilder();
         for (int i = 0; i < 210; i++) {
             file.append("user").append(i).append("@x,password").append(i).append('\n');
         }
-        List<Integer> told = new ArrayList<>();
+        List<Integer> received = new ArrayList<>();
         ImportReport report = got(accounts.importAll(
-                file.toString().getBytes(StandardCharsets.UTF_8), false, progress -> told.add(progress.added())));
-        assertEquals(List.of(200, 210), told);
+                file.toString().getBytes(StandardCharsets.UTF_8), false, progress -> received.add(progress.added())));
+        assertEquals(List.of(200, 210), received);
         assertEquals(210, report.added());
         assertEquals(210, accounts.list().size());
         assertTrue(fits("user207@x", "password207"));
     }
 
     @Test
-    void anImportThatEndsEarlyGoesOnThere() throws Exception {
+    void anInterruptedImportResumes() throws Exception {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < 201; i++) {
             text.append("user").append(i).append("@x,password\n");

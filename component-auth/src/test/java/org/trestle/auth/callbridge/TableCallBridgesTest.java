@@ -34,7 +34,7 @@ final class TableCallBridgesTest {
     private final CallBridges bridges = new TableCallBridges(tables, random);
 
     @Test
-    void whatOneNodeAddsTheOthersKnow() throws Exception {
+    void anAddedCallBridgeIsKnownOnAllNodes() throws Exception {
         CallBridge added = got(bridges.add("cb1"));
         CallBridges elsewhere = new TableCallBridges(tables, random);
         assertEquals(added, elsewhere.find("cb1"));
@@ -46,18 +46,19 @@ final class TableCallBridgesTest {
     @Test
     void theRightSecretIsAccepted() throws Exception {
         Secret secret = got(bridges.add("cb1")).secret();
-        assertEquals(new Verdict.Accepted("cb1"), bridges.check("cb1", STREAM, digest(STREAM, secret)));
-        assertInstanceOf(Verdict.Accepted.class, bridges.check("CB1", STREAM, digest(STREAM, secret)));
+        assertEquals(new HandshakeResult.Accepted("cb1"), bridges.check("cb1", STREAM, digest(STREAM, secret)));
+        assertInstanceOf(HandshakeResult.Accepted.class, bridges.check("CB1", STREAM, digest(STREAM, secret)));
         String upper = digest(STREAM, secret).toUpperCase(Locale.ROOT);
-        assertInstanceOf(Verdict.Accepted.class, bridges.check("cb1", STREAM, "\n" + upper + " "));
-        assertInstanceOf(Verdict.WrongSecret.class, bridges.check("cb1", "other", digest(STREAM, secret)));
+        assertInstanceOf(HandshakeResult.Accepted.class, bridges.check("cb1", STREAM, "\n" + upper + " "));
+        assertInstanceOf(HandshakeResult.WrongSecret.class, bridges.check("cb1", "other", digest(STREAM, secret)));
     }
 
     @Test
     void theDigestOfXep0114IsAccepted() throws Exception {
         got(bridges.addSecret("cb1", Secret.of("secret")));
         assertInstanceOf(
-                Verdict.Accepted.class, bridges.check("cb1", "1234", "32532c0f7dbf1253c095b18b18e36d38d94c1256"));
+                HandshakeResult.Accepted.class,
+                bridges.check("cb1", "1234", "32532c0f7dbf1253c095b18b18e36d38d94c1256"));
     }
 
     @Test
@@ -65,43 +66,44 @@ final class TableCallBridgesTest {
         CallBridge cb1 = got(bridges.add("cb1"));
         got(bridges.add("cb2"));
         CallBridge cb3 = got(bridges.add("cb3"));
-        Verdict verdict = bridges.check("cb1", STREAM, digest(STREAM, cb3.secret()));
-        assertEquals(new Verdict.WrongSecret("cb1", cb1.fingerprint(), "cb3", cb3.fingerprint()), verdict);
+        HandshakeResult verdict = bridges.check("cb1", STREAM, digest(STREAM, cb3.secret()));
+        assertEquals(new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), "cb3", cb3.fingerprint()), verdict);
         assertTrue(
-                verdict.words()
+                verdict.description()
                         .startsWith("cb1 presented a secret whose fingerprint " + cb3.fingerprint()
                                 + " is that of cb3 (pasted in the wrong field)."),
-                verdict.words());
+                verdict.description());
         assertShowsNoSecret(verdict);
     }
 
     @Test
-    void nobodysSecretIsSaidToBeNobodys() throws Exception {
+    void reportsASecretThatMatchesNoCallBridge() throws Exception {
         CallBridge cb1 = got(bridges.add("cb1"));
-        Verdict verdict = bridges.check("cb1", STREAM, digest(STREAM, Secret.of("mistyped")));
-        assertEquals(new Verdict.WrongSecret("cb1", cb1.fingerprint(), null, null), verdict);
-        assertTrue(verdict.words().contains("no call bridge has"));
+        HandshakeResult verdict = bridges.check("cb1", STREAM, digest(STREAM, Secret.of("mistyped")));
+        assertEquals(new HandshakeResult.WrongSecret("cb1", cb1.fingerprint(), null, null), verdict);
+        assertTrue(verdict.description().contains("no call bridge has"));
         assertShowsNoSecret(verdict);
     }
 
     @Test
-    void anUnknownNameIsSaidToBeUnknown() throws Exception {
+    void anUnknownNameIsReportedAsUnknown() throws Exception {
         CallBridge cb1 = got(bridges.add("cb1"));
         assertEquals(
-                new Verdict.Unknown("cb9", null), bridges.check("cb9", STREAM, digest(STREAM, Secret.of("whatever"))));
-        Verdict verdict = bridges.check("cb9", STREAM, digest(STREAM, cb1.secret()));
-        assertEquals(new Verdict.Unknown("cb9", "cb1"), verdict);
-        assertTrue(verdict.words().contains("set its unique name to cb1"), verdict.words());
+                new HandshakeResult.Unknown("cb9", null),
+                bridges.check("cb9", STREAM, digest(STREAM, Secret.of("whatever"))));
+        HandshakeResult verdict = bridges.check("cb9", STREAM, digest(STREAM, cb1.secret()));
+        assertEquals(new HandshakeResult.Unknown("cb9", "cb1"), verdict);
+        assertTrue(verdict.description().contains("set its unique name to cb1"), verdict.description());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "0", "zz", "xyzxyzxyzxyzxyzxyzxyzxyzxyzxyzxyzxyzxyzxy", "\u0000", "d34db33f"})
-    void aDigestThatIsNoneIsWrong(String digest) throws Exception {
+    void aMalformedDigestIsAWrongSecret(String digest) throws Exception {
         got(bridges.add("cb1"));
-        assertInstanceOf(Verdict.WrongSecret.class, bridges.check("cb1", STREAM, digest));
-        assertInstanceOf(Verdict.WrongSecret.class, bridges.check("cb1", STREAM, digest.repeat(10_000)));
-        Verdict verdict = bridges.check("x\n" + "y".repeat(500), STREAM, digest);
-        assertTrue(verdict.name().length() < 80 && !verdict.words().contains("\n"), "fit for a log");
+        assertInstanceOf(HandshakeResult.WrongSecret.class, bridges.check("cb1", STREAM, digest));
+        assertInstanceOf(HandshakeResult.WrongSecret.class, bridges.check("cb1", STREAM, digest.repeat(10_000)));
+        HandshakeResult verdict = bridges.check("x\n" + "y".repeat(500), STREAM, digest);
+        assertTrue(verdict.name().length() < 80 && !verdict.description().contains("\n"), "fit for a log");
     }
 
     @Test
@@ -125,14 +127,14 @@ final class TableCallBridgesTest {
     }
 
     @Test
-    void whatIsDeletedIsRevokedAndTold() throws Exception {
+    void deletionRevokesAndNotifies() throws Exception {
         Secret secret = got(bridges.add("cb1")).secret();
         List<String> revoked = new ArrayList<>();
         bridges.onRevoked(revoked::add);
         got(bridges.del("CB1"));
         assertNull(bridges.find("cb1"));
         assertEquals(List.of("cb1"), revoked);
-        assertInstanceOf(Verdict.Unknown.class, bridges.check("cb1", STREAM, digest(STREAM, secret)));
+        assertInstanceOf(HandshakeResult.Unknown.class, bridges.check("cb1", STREAM, digest(STREAM, secret)));
         assertTrue(refused(bridges.del("cb1")).contains("no call bridge named \"cb1\""));
         got(bridges.add("cb2"));
         assertEquals(List.of("cb1"), revoked, "adding revokes nothing");
@@ -160,16 +162,16 @@ final class TableCallBridgesTest {
         tables.refuse("no quorum");
         ExecutionException failure = assertThrows(ExecutionException.class, () -> got(bridges.add("cb2")));
         assertInstanceOf(ClusterUnavailableException.class, failure.getCause());
-        assertInstanceOf(Verdict.Accepted.class, bridges.check("cb1", STREAM, digest(STREAM, secret)));
+        assertInstanceOf(HandshakeResult.Accepted.class, bridges.check("cb1", STREAM, digest(STREAM, secret)));
     }
 
     @Test
-    void rowsThatCannotBeReadAreNobodys() throws Exception {
+    void unreadableRowsAreIgnored() throws Exception {
         byte[][] values = {{}, {1}, {9, 'a'}, {1, '\n'}};
         for (byte[] value : values) {
             got(tables.commit(Change.of().put("callbridges", "cb1", value).build()));
             assertTrue(bridges.list().isEmpty());
-            assertInstanceOf(Verdict.Unknown.class, bridges.check("cb1", STREAM, "0".repeat(40)));
+            assertInstanceOf(HandshakeResult.Unknown.class, bridges.check("cb1", STREAM, "0".repeat(40)));
         }
         got(bridges.del("cb1"));
     }
@@ -182,9 +184,9 @@ final class TableCallBridgesTest {
         assertFalse(cb1.secret().toString().contains(cb1.secret().reveal()));
     }
 
-    private void assertShowsNoSecret(Verdict verdict) {
+    private void assertShowsNoSecret(HandshakeResult verdict) {
         for (CallBridge bridge : bridges.list()) {
-            assertFalse((verdict.toString() + verdict.words())
+            assertFalse((verdict.toString() + verdict.description())
                     .contains(bridge.secret().reveal()));
         }
     }

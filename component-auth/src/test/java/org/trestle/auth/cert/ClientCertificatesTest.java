@@ -48,18 +48,18 @@ final class ClientCertificatesTest {
     }
 
     @Test
-    void aCertificateOfAnotherAuthorityStandsForNobody() {
+    void aCertificateOfAnotherCaIdentifiesNoAccount() {
         assertEquals(NOBODY, accounts("of-strangers", NameSource.XMPP_ADDR));
         assertEquals(NOBODY, accounts("stranger", NameSource.COMMON_NAME));
     }
 
     @Test
-    void aCertificateForServersStandsForNobody() {
+    void aServerCertificateIdentifiesNoAccount() {
         assertEquals(NOBODY, accounts("for-servers", NameSource.XMPP_ADDR));
     }
 
     @Test
-    void theWayToTheAuthorityMayLeadOverOthers() {
+    void acceptsIntermediateCertificates() {
         ClientCertificates certificates = certificates(now, NameSource.XMPP_ADDR);
         assertEquals(ALICE, certificates.accounts(List.of(certificate("lower"), certificate("between")), DOMAIN));
         assertEquals(NOBODY, certificates.accounts(List.of(certificate("lower")), DOMAIN));
@@ -67,15 +67,15 @@ final class ClientCertificatesTest {
     }
 
     @Test
-    void aCertificateHasItsTime() {
+    void aCertificateExpires() {
         Instant end = certificate("one").getNotAfter().toInstant();
         assertEquals(
                 NOBODY,
                 certificates(end.plusSeconds(1), NameSource.XMPP_ADDR).accounts(List.of(certificate("one")), DOMAIN));
         ClientCertificates certificates = certificates(now, NameSource.XMPP_ADDR);
-        assertEquals(end, certificates.until(List.of(certificate("one"))));
-        assertNull(certificates.until(List.of(certificate("of-strangers"))));
-        assertNull(certificates.until(List.of()));
+        assertEquals(end, certificates.expiry(List.of(certificate("one"))));
+        assertNull(certificates.expiry(List.of(certificate("of-strangers"))));
+        assertNull(certificates.expiry(List.of()));
     }
 
     @Test

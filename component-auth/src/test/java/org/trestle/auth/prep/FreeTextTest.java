@@ -40,7 +40,7 @@ final class FreeTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a\nb", "\u0000", "\u0085", "a\u2028b", "\ud83e", "\u001b[2J"})
-    void whatIsNoCharacterIsRefused(String text) {
+    void controlCharactersAndSurrogatesAreRefused(String text) {
         String why = String.valueOf(assertThrows(IllegalArgumentException.class, () -> FreeText.enforced(text))
                 .getMessage());
         assertTrue(why.chars().noneMatch(Character::isISOControl), why);
@@ -48,7 +48,7 @@ final class FreeTextTest {
 
     /** Accounts and sessions that were prepared strictly by RFC 8265 keep their text. */
     @Test
-    void whatOpaqueStringTakesComesOutTheSame() {
+    void agreesWithOpaqueString() {
         int taken = 0;
         for (int seed = 0; seed < 20_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -53,7 +53,7 @@ final class PreparedTest {
                 "alice@x\n",
                 "\ud800@x"
             })
-    void refusesWhatIsNoBareJid(String text) {
+    void refusesInvalidBareJids(String text) {
         String reason = reason(text);
         assertFalse(reason.isBlank());
         assertTrue(reason.chars().noneMatch(Character::isISOControl), reason);
@@ -96,7 +96,7 @@ final class PreparedTest {
     }
 
     @Test
-    void anyTextIsPreparedOrRefusedInWords() {
+    void anyTextIsPreparedOrRefusedWithAReason() {
         Random random = new Random(60);
         for (int i = 0; i < 5000; i++) {
             StringBuilder text = new StringBuilder();

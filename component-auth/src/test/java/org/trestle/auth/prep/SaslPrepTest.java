@@ -14,7 +14,7 @@ final class SaslPrepTest {
      * same result.
      */
     @Test
-    void comesToWhatClientsComeTo() {
+    void agreesWithTheClientImplementation() {
         int compared = 0;
         for (int seed = 0; seed < 20_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

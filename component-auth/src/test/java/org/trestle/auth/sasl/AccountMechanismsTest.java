@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.auth.attempts.AnonymousLogins;
-import org.trestle.auth.attempts.Attempts;
-import org.trestle.auth.attempts.Budget;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.prep.Prepared;
@@ -37,7 +37,7 @@ import org.trestle.auth.scram.ScramKeys;
 /** Tests which mechanisms are offered, and who can authenticate with them. */
 final class AccountMechanismsTest extends MechanismsHarness {
     @Test
-    void offersTheStrongestFirstAndPlainOnlyWhenNobodyCanListen() {
+    void offersTheStrongestFirstAndPlainOnlyOnSafeChannels() {
         List<String> scram = List.of("SCRAM-SHA-512", "SCRAM-SHA-256", "SCRAM-SHA-1");
         List<String> withPlain = List.of("SCRAM-SHA-512", "SCRAM-SHA-256", "SCRAM-SHA-1", "PLAIN");
         assertEquals(
@@ -95,7 +95,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
     }
 
     @Test
-    void theKeysOfTheConnectionBindWhereTlsGivesThemOut() throws Exception {
+    void bindsToTheTlsExporterWhereAvailable() throws Exception {
         for (String name : List.of("SCRAM-SHA-512-PLUS", "SCRAM-SHA-1-PLUS")) {
             success(scram(name, "alice", "Pa,ss=wörd 1", TLS_WITH_EXPORTER, EXPORTED));
             success(scram(name, "alice", "Pa,ss=wörd 1", TLS_WITH_EXPORTER, END_POINT));
@@ -192,14 +192,14 @@ final class AccountMechanismsTest extends MechanismsHarness {
             }
 
             @Override
-            public void addOther(String jid, String password) {
+            public void addAlternateKeys(String jid, String password) {
                 asked.complete(jid + " " + password);
             }
         };
         SaslMechanisms withOlder = new AccountMechanisms(
                 new AccountMechanisms.Keys(credentials, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
-                Attempts.standard(),
+                LoginRateLimiter.standard(),
                 random);
         for (String password : List.of("wrong", "5 m\u00b2")) {
             assertFalse(asked.isDone());
@@ -210,16 +210,17 @@ final class AccountMechanismsTest extends MechanismsHarness {
     }
 
     @Test
-    void nobodyNeedsAnAccountWhereThatIsAllowed() throws Exception {
+    void anonymousLoginWorksWhereItIsAllowed() throws Exception {
         SaslMechanisms open = new AccountMechanisms(
                 new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
-                Attempts.standard(),
+                LoginRateLimiter.standard(),
                 random,
                 new AccountMechanisms.Anonymous(
                         "open.test"::equals,
-                        new AnonymousLogins(
-                                new AnonymousLogins.Limits(MANY, new Budget(10, Duration.ofHours(1))), () -> 0)));
+                        new AnonymousLoginLimiter(
+                                new AnonymousLoginLimiter.Limits(MANY, new FailureRate(10, Duration.ofHours(1))),
+                                () -> 0)));
         assertNull(open.start("ANONYMOUS", open.offer("trestle.test", TLS)));
         SaslOffer offer = open.offer("open.test", TLS);
         assertEquals("ANONYMOUS", offer.mechanisms().get(offer.mechanisms().size() - 1));

@@ -28,26 +28,26 @@ final class ExternalExchangeTest {
         }
 
         @Override
-        public @Nullable Closed closed(String jid) {
-            return jid.equals("disabled@trestle.test") ? new Closed(KEYS, Bar.DISABLED) : null;
+        public @Nullable BlockedAccount blocked(String jid) {
+            return jid.equals("disabled@trestle.test") ? new BlockedAccount(KEYS, BlockReason.DISABLED) : null;
         }
     };
 
     @Test
-    void oneAccountNeedsNoWords() throws Exception {
+    void oneAccountNeedsNoAuthzid() throws Exception {
         assertEquals("alice", success(exchange("alice").respond(utf8(""))));
         assertEquals("alice", success(exchange("alice").respond(utf8("Alice@trestle.test"))));
         assertEquals("bob", success(exchange("bob", "nobody").respond(utf8(""))), "only one of them is an account");
     }
 
     @Test
-    void severalAccountsNeedTheWordFromTheClient() throws Exception {
+    void severalAccountsNeedAnAuthzid() throws Exception {
         assertEquals("invalid-authzid", failure(exchange("alice", "bob").respond(utf8(""))));
         assertEquals("bob", success(exchange("alice", "bob").respond(utf8("bob@trestle.test"))));
     }
 
     @Test
-    void nobodyIsSomebodyElse() throws Exception {
+    void aForeignAuthzidIsRefused() throws Exception {
         assertEquals("invalid-authzid", failure(exchange("alice").respond(utf8("bob@trestle.test"))));
         assertEquals("invalid-authzid", failure(exchange("alice").respond(utf8("not a jid"))));
         assertEquals("invalid-authzid", failure(exchange("alice").respond(new byte[] {(byte) 0xC0})));

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.Attempts;
-import org.trestle.auth.attempts.Budget;
+import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -61,7 +61,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
             SaslMechanisms crowded = new AccountMechanisms(
                     new AccountMechanisms.Keys(accounts, busy, new ClusterKey(tables, random)),
                     ClientCertificates.NONE,
-                    new Attempts(many, System::nanoTime),
+                    new LoginRateLimiter(many, System::nanoTime),
                     random);
             Queue<SaslStep> steps = new ConcurrentLinkedQueue<>(); // which other threads fill
             for (int i = 0; i < 200; i++) {
@@ -76,7 +76,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
 
     @ParameterizedTest
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-512"})
-    void onlyWhoKnowsThePasswordLearnsWhyAnAccountIsClosed(String name) throws Exception {
+    void onlyTheCorrectPasswordRevealsABlockedAccount(String name) throws Exception {
         accounts.enable("alice@trestle.test", false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals("not-authorized", condition(attempt(mechanisms, name, "alice", "wrong", TLS)));
         assertEquals("account-disabled", condition(attempt(mechanisms, name, "alice", "Pa,ss=wörd 1", TLS)));
@@ -88,14 +88,14 @@ final class LoginRefusalsTest extends MechanismsHarness {
             }
 
             @Override
-            public Closed closed(String jid) {
-                return new Closed(keys, Bar.EXPIRED);
+            public BlockedAccount blocked(String jid) {
+                return new BlockedAccount(keys, BlockReason.EXPIRED);
             }
         };
         SaslMechanisms late = new AccountMechanisms(
                 new AccountMechanisms.Keys(ended, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
-                Attempts.standard(),
+                LoginRateLimiter.standard(),
                 random);
         assertEquals("not-authorized", condition(attempt(late, name, "guest", "wrong", TLS)));
         assertEquals("credentials-expired", condition(attempt(late, name, "guest", "other", TLS)));
@@ -103,12 +103,12 @@ final class LoginRefusalsTest extends MechanismsHarness {
 
     @ParameterizedTest
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
-    void whoHasGuessedTooOftenIsNotHeardAnyMoreAndEveryoneElseIs(String name) throws Exception {
-        AttemptLimits few = new AttemptLimits(MANY, new Budget(2, Duration.ofDays(1)), MANY, 1000);
+    void theRateLimitAffectsOnlyTheGuessingAddress(String name) throws Exception {
+        AttemptLimits few = new AttemptLimits(MANY, new FailureRate(2, Duration.ofDays(1)), MANY, 1000);
         SaslMechanisms limited = new AccountMechanisms(
                 new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
                 ClientCertificates.NONE,
-                new Attempts(few, System::nanoTime),
+                new LoginRateLimiter(few, System::nanoTime),
                 random);
         SaslChannel attacker = from("192.0.2.66");
         for (String user : List.of("alice", "nobody")) {
@@ -130,7 +130,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
     }
 
     @Test
-    void strangersCannotTellWhichAccountsExist() throws Exception {
+    void clientsCannotTellWhichAccountsExist() throws Exception {
         for (String name : List.of("SCRAM-SHA-512", "SCRAM-SHA-256", "SCRAM-SHA-1")) {
             List<String> known = conversation(name, "alice");
             List<String> unknown = conversation(name, "nobody");
@@ -157,10 +157,10 @@ final class LoginRefusalsTest extends MechanismsHarness {
     @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256"})
     void theOperatorLearnsTheTrueCause(String name) throws Exception {
         assertEquals(
-                new Failure(LoginRefusal.WRONG_PASSWORD, LoginRefusal.WRONG_PASSWORD.told(), "alice@trestle.test"),
+                new Failure(LoginRefusal.WRONG_PASSWORD, LoginRefusal.WRONG_PASSWORD.peerText(), "alice@trestle.test"),
                 attempt(mechanisms, name, "Alice", "wrong", TLS));
         assertEquals(
-                new Failure(LoginRefusal.NO_ACCOUNT, LoginRefusal.WRONG_PASSWORD.told(), "nobody@trestle.test"),
+                new Failure(LoginRefusal.NO_ACCOUNT, LoginRefusal.WRONG_PASSWORD.peerText(), "nobody@trestle.test"),
                 attempt(mechanisms, name, "nobody", "wrong", TLS));
     }
 
@@ -178,7 +178,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 "SCRAM-SHA-256 | nonsense",
                 "PLAIN | nonsense",
             })
-    void whatEndsBeforeAnythingIsJudgedIsNoFailedLogin(String name, String first) throws Exception {
+    void aNegotiationFailureIsNotAFailedLogin(String name, String first) throws Exception {
         Failure failure = assertInstanceOf(Failure.class, step(start(name, TLS), first));
         assertFalse(failure.cause().isFailedLogin(), failure.toString());
         assertTrue(assertInstanceOf(Failure.class, attempt(mechanisms, "PLAIN", "alice", "wrong", TLS))

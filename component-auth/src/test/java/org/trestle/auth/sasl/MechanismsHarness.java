@@ -25,8 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.Attempts;
-import org.trestle.auth.attempts.Budget;
+import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.sasl.SaslStep.Challenge;
@@ -39,7 +39,7 @@ import org.trestle.cluster.sim.LocalTables;
 /** Provides accounts to log in to. The client side is a third-party implementation of SCRAM. */
 abstract class MechanismsHarness {
     static final byte[] END_POINT = {9, 8, 7, 6, 5, 4, 3, 2, 1};
-    static final Budget MANY = new Budget(1_000_000, Duration.ofSeconds(1));
+    static final FailureRate MANY = new FailureRate(1_000_000, Duration.ofSeconds(1));
     static final byte[] EXPORTED = {1, 3, 5};
     static final SaslChannel TLS = channel(true, false, Map.of("tls-server-end-point", END_POINT));
     static final SaslChannel TLS_WITH_EXPORTER =
@@ -55,7 +55,7 @@ abstract class MechanismsHarness {
     final SaslMechanisms mechanisms = new AccountMechanisms(
             new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
             ClientCertificates.NONE,
-            new Attempts(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
+            new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             random);
 
     @BeforeEach

@@ -168,7 +168,7 @@ final class ScramServerTest {
     }
 
     @Test
-    void aStrangersSaltIsTheSameEveryTimeAndNotSomebodyElses() {
+    void aDecoySaltIsStableAndUnique() {
         String once = first(server(ScramHash.SHA_256, "x"), "n,,n=nobody,r=abc");
         assertEquals(once, first(server(ScramHash.SHA_256, "x"), "n,,n=nobody,r=abc"));
         assertNotEquals(once, first(server(ScramHash.SHA_256, "x"), "n,,n=nobody2,r=abc"));
@@ -201,10 +201,10 @@ final class ScramServerTest {
         return new ScramServer(terms(hash, nonce, false, null), credentials, decoys);
     }
 
-    private static ScramServer.Terms terms(
+    private static ScramServer.Parameters terms(
             ScramHash hash, String nonce, boolean plus, byte @Nullable [] serverEndPoint) {
         ChannelBindings bindings = serverEndPoint == null ? ChannelBindings.NONE : new EndPointOnly(serverEndPoint);
-        return new ScramServer.Terms(hash, plus, bindings, List.of(), "example.com", nonce);
+        return new ScramServer.Parameters(hash, plus, bindings, List.of(), "example.com", nonce);
     }
 
     private record EndPointOnly(byte[] octets) implements ChannelBindings {

@@ -10,7 +10,7 @@ import java.util.Locale;
 public record Picture(String title, int width, int height, List<Shape> shapes) {
 
     /** The ratio of the displayed size to the image's own units, if the page is wide enough. */
-    private static final double SHOWN = 1.4;
+    private static final double DISPLAY_SCALE = 1.4;
 
     private static final String STYLE = """
             <style>
@@ -47,29 +47,30 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
     }
 
     /** A line of text that starts or ends at {@code x}. */
-    public record Words(int x, int baseline, int size, boolean bold, boolean ends, String words) implements Shape {
+    public record Text(int x, int baseline, int size, boolean bold, boolean rightAligned, String content)
+            implements Shape {
         private static final double ASCENT = 0.95;
         private static final double DESCENT = 0.25;
 
         @Override
         public Box box() {
-            int wide = TextWidth.width(words, size, bold);
-            int left = ends ? x - wide : x;
+            int wide = TextWidth.width(content, size, bold);
+            int left = rightAligned ? x - wide : x;
             return new Box(left, baseline - ASCENT * size, left + wide, baseline + DESCENT * size);
         }
 
         @Override
         public String svg() {
-            String escaped = words.replace("&", "&amp;").replace("<", "&lt;");
+            String escaped = content.replace("&", "&amp;").replace("<", "&lt;");
             return String.format(
                     Locale.ROOT,
                     "<text class='%s' x='%d' y='%d' font-size='%d'%s%s>%s</text>\n",
-                    ends ? "number" : "words",
+                    rightAligned ? "number" : "words",
                     x,
                     baseline,
                     size,
                     bold ? " font-weight='bold'" : "",
-                    ends ? " text-anchor='end'" : "",
+                    rightAligned ? " text-anchor='end'" : "",
                     escaped);
         }
     }
@@ -136,8 +137,8 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
                 "<svg xmlns='http://www.w3.org/2000/svg' role='img' viewBox='0 0 %d %d' width='%d' height='%d'",
                 width,
                 height,
-                Math.round(SHOWN * width),
-                Math.round(SHOWN * height)));
+                Math.round(DISPLAY_SCALE * width),
+                Math.round(DISPLAY_SCALE * height)));
         text.append(" font-family=\"system-ui, -apple-system, 'Segoe UI', Roboto, Helvetica, Arial, sans-serif\">\n");
         text.append("<title>").append(title.replace("&", "&amp;").replace("<", "&lt;"));
         text.append("</title>\n").append(STYLE);

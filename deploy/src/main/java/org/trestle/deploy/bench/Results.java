@@ -19,7 +19,7 @@ public final class Results {
     public record Row(
             String title,
             String unit,
-            List<Aim> aims,
+            List<PerformanceTarget> targets,
             Map<String, List<Workload.Sample>> samples,
             Map<String, String> failures) {
 
@@ -33,8 +33,8 @@ public final class Results {
             return runs.isEmpty() ? null : runs.get(runs.size() / 2);
         }
 
-        private Row(String title, String unit, List<Aim> aims) {
-            this(title, unit, aims, new LinkedHashMap<>(), new LinkedHashMap<>());
+        private Row(String title, String unit, List<PerformanceTarget> targets) {
+            this(title, unit, targets, new LinkedHashMap<>(), new LinkedHashMap<>());
         }
 
         void add(String server, Workload.Sample sample) {
@@ -44,7 +44,7 @@ public final class Results {
         private String verdicts() {
             return String.join(
                     "<br>",
-                    aims.stream()
+                    targets.stream()
                             .map(aim -> aim.verdict(this))
                             .filter(words -> !words.isEmpty())
                             .toList());
@@ -87,7 +87,7 @@ public final class Results {
      *
      * @param range whether the minimum and maximum are shown too
      */
-    public static String asWords(int rounds, boolean range) {
+    public static String describeRounds(int rounds, boolean range) {
         String words = switch (rounds) {
             case 1 -> "One round";
             case 2 -> "The worse of 2 rounds";
@@ -96,27 +96,27 @@ public final class Results {
         return words + (range && rounds > 1 ? " (range in parentheses)" : "");
     }
 
-    void add(Contender server, Workload<?> workload, Workload.Sample sample) {
-        takesPart(server.name(), server.version());
-        row(workload.title(), workload.unit(), workload.aims()).add(server.name(), sample);
-        Workload.Side side = sample.side();
+    void add(BenchmarkServer server, Workload<?> workload, Workload.Sample sample) {
+        addServer(server.name(), server.version());
+        row(workload.title(), workload.unit(), workload.targets()).add(server.name(), sample);
+        Workload.SecondaryResult side = sample.side();
         if (side != null) {
-            row(workload.title(), side.unit(), side.aims())
+            row(workload.title(), side.unit(), side.targets())
                     .add(server.name(), new Workload.Sample(side.value(), side.note()));
         }
     }
 
-    void failed(Contender server, Workload<?> workload, String why) {
-        takesPart(server.name(), server.version());
-        row(workload.title(), workload.unit(), workload.aims()).failures().put(server.name(), why);
+    void failed(BenchmarkServer server, Workload<?> workload, String reason) {
+        addServer(server.name(), server.version());
+        row(workload.title(), workload.unit(), workload.targets()).failures().put(server.name(), reason);
     }
 
-    void takesPart(String server, String version) {
+    void addServer(String server, String version) {
         servers.putIfAbsent(server, version);
     }
 
-    Row row(String title, String unit, List<Aim> aims) {
-        return rows.computeIfAbsent(title + ", " + unit, key -> new Row(title, unit, aims));
+    Row row(String title, String unit, List<PerformanceTarget> targets) {
+        return rows.computeIfAbsent(title + ", " + unit, key -> new Row(title, unit, targets));
     }
 
     public List<Row> rows() {
@@ -139,11 +139,11 @@ public final class Results {
 
     /** Returns a Markdown table. If there are targets, they are in the last column. */
     public String table() {
-        boolean aims = rows().stream().anyMatch(row -> !row.aims().isEmpty());
+        boolean targets = rows().stream().anyMatch(row -> !row.targets().isEmpty());
         StringBuilder text = new StringBuilder("| |");
         servers().forEach(server -> text.append(' ').append(heading(server)).append(" |"));
-        text.append(aims ? " Target (maximum) |" : "");
-        text.append("\n|---|").append("---|".repeat(servers.size() + (aims ? 1 : 0)));
+        text.append(targets ? " Target (maximum) |" : "");
+        text.append("\n|---|").append("---|".repeat(servers.size() + (targets ? 1 : 0)));
         text.append('\n');
         for (Row row : rows()) {
             text.append("| ").append(row.title()).append(", ").append(row.unit());
@@ -151,7 +151,7 @@ public final class Results {
             servers()
                     .forEach(
                             server -> text.append(' ').append(cell(row, server)).append(" |"));
-            if (aims) {
+            if (targets) {
                 text.append(' ').append(row.verdicts()).append(" |");
             }
             text.append('\n');
@@ -162,8 +162,8 @@ public final class Results {
     private static String cell(Row row, String server) {
         Workload.Sample median = row.median(server);
         if (median == null) {
-            String why = row.failures().get(server);
-            return why == null ? "" : "not measured: " + why;
+            String reason = row.failures().get(server);
+            return reason == null ? "" : "not measured: " + reason;
         }
         List<Double> values = row.samples().getOrDefault(server, List.of()).stream()
                 .map(Workload.Sample::value)

@@ -29,7 +29,7 @@ final class ResultsFile {
         results.versions().forEach((name, version) -> line(text, "server", name, version));
         for (Results.Row row : results.rows()) {
             line(text, "workload", row.title(), row.unit());
-            for (Aim aim : row.aims()) {
+            for (PerformanceTarget aim : row.targets()) {
                 line(text, "aim", aim.server(), Double.toString(aim.share()), String.join("\t", aim.others()));
             }
             row.samples()
@@ -67,9 +67,11 @@ final class ResultsFile {
         String rest = words.size() > 2 ? words.get(2) : "";
         switch (words.get(0)) {
             case "fact" -> results.note(name, rest);
-            case "server" -> results.takesPart(name, rest);
+            case "server" -> results.addServer(name, rest);
             case "workload" -> row = results.row(name, rest, new ArrayList<>());
-            case "aim" -> row().aims().add(new Aim(name, Double.parseDouble(rest), words.subList(3, words.size())));
+            case "aim" ->
+                row().targets()
+                        .add(new PerformanceTarget(name, Double.parseDouble(rest), words.subList(3, words.size())));
             case "sample" ->
                 row().add(name, new Workload.Sample(Double.parseDouble(rest), words.size() > 3 ? words.get(3) : ""));
             case "failed" -> row().failures().put(name, rest);

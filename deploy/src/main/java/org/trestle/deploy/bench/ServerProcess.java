@@ -38,7 +38,7 @@ public final class ServerProcess {
                 socket.connect(address, 1000);
                 return;
             } catch (IOException notYet) {
-                if (process == null || ended(process, 100) || System.nanoTime() > until) {
+                if (process == null || awaitExit(process, 100) || System.nanoTime() > until) {
                     throw new IOException("nobody listens on " + address + "; see " + log, notYet);
                 }
             }
@@ -55,9 +55,9 @@ public final class ServerProcess {
         List<ProcessHandle> all = Stream.concat(running.descendants(), Stream.of(running.toHandle()))
                 .toList();
         all.forEach(ProcessHandle::destroy);
-        ended(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
+        awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
         all.forEach(ProcessHandle::destroyForcibly);
-        ended(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
+        awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
     }
 
     /** Returns the process ID, or an empty list if the process is stopped. */
@@ -68,14 +68,14 @@ public final class ServerProcess {
     /** Runs a program with the given input and returns its output. Throws if the program fails. */
     public static String run(ProcessBuilder builder, String input) throws IOException {
         Process program = builder.redirectErrorStream(true).start();
-        String said = talk(program, input);
-        if (!ended(program, TimeUnit.SECONDS.toMillis(START_SECONDS)) || program.exitValue() != 0) {
-            throw new IOException(String.join(" ", builder.command()) + " failed: " + said);
+        String output = communicate(program, input);
+        if (!awaitExit(program, TimeUnit.SECONDS.toMillis(START_SECONDS)) || program.exitValue() != 0) {
+            throw new IOException(String.join(" ", builder.command()) + " failed: " + output);
         }
-        return said;
+        return output;
     }
 
-    private static String talk(Process program, String input) throws IOException {
+    private static String communicate(Process program, String input) throws IOException {
         try (var in = program.getOutputStream()) {
             in.write(input.getBytes(StandardCharsets.UTF_8));
         }
@@ -84,12 +84,12 @@ public final class ServerProcess {
 
     /** Returns a program's help text, regardless of its exit status. Throws if the program is missing. */
     public static String help(String program) throws IOException {
-        return talk(
+        return communicate(
                 new ProcessBuilder(program, "--help").redirectErrorStream(true).start(), "");
     }
 
     /** Returns a program's output, or an empty string if it is missing or fails. */
-    public static String says(String... command) {
+    public static String outputOrEmpty(String... command) {
         try {
             return run(new ProcessBuilder(command), "").strip();
         } catch (IOException missing) {
@@ -98,7 +98,7 @@ public final class ServerProcess {
     }
 
     /** Waits at most {@code millis} for the process, and returns whether it has exited. */
-    public static boolean ended(Process process, long millis) throws IOException {
+    public static boolean awaitExit(Process process, long millis) throws IOException {
         try {
             return process.waitFor(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException interrupted) {
@@ -108,7 +108,7 @@ public final class ServerProcess {
     }
 
     /** Creates an empty directory, deleting any existing content. */
-    public static Path anew(Path directory) throws IOException {
+    public static Path recreateDirectory(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

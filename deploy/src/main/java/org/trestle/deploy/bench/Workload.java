@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <C> the type of server that it can measure
  */
-public interface Workload<C extends Contender> {
+public interface Workload<C extends BenchmarkServer> {
 
     /** Returns the title shown in the results table. */
     String title();
@@ -18,12 +18,12 @@ public interface Workload<C extends Contender> {
     String unit();
 
     /** Returns whether the workload needs a newly started, unused server. If so, it runs only in the first round. */
-    default boolean fresh() {
+    default boolean needsFreshServer() {
         return false;
     }
 
     /** Returns whether the workload applies to this server. */
-    default boolean suits(C server) {
+    default boolean appliesTo(C server) {
         return true;
     }
 
@@ -33,7 +33,7 @@ public interface Workload<C extends Contender> {
     }
 
     /** Returns the performance targets. There are none by default. */
-    default List<Aim> aims() {
+    default List<PerformanceTarget> targets() {
         return List.of();
     }
 
@@ -51,7 +51,7 @@ public interface Workload<C extends Contender> {
      * @param note additional information, such as the rate and a percentile
      * @param side a secondary result of the same run, which gets its own row
      */
-    record Sample(double value, String note, @Nullable Side side) {
+    record Sample(double value, String note, @Nullable SecondaryResult side) {
 
         public Sample(double value, String note) {
             this(value, note, null);
@@ -59,10 +59,10 @@ public interface Workload<C extends Contender> {
     }
 
     /** A secondary result, with its unit, additional information and targets. */
-    record Side(String unit, double value, String note, List<Aim> aims) {
+    record SecondaryResult(String unit, double value, String note, List<PerformanceTarget> targets) {
 
-        public Side(String unit, double value, List<Aim> aims) {
-            this(unit, value, "", aims);
+        public SecondaryResult(String unit, double value, List<PerformanceTarget> targets) {
+            this(unit, value, "", targets);
         }
     }
 }

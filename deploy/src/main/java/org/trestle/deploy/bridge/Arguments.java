@@ -28,7 +28,7 @@ record Arguments(Map<String, String> values) {
         return new Arguments(values);
     }
 
-    String need(String name) {
+    String required(String name) {
         String value = values.get(name);
         if (value == null) {
             throw new IllegalArgumentException("--" + name + " is missing");
@@ -47,7 +47,7 @@ record Arguments(Map<String, String> values) {
 
     List<InetSocketAddress> addresses(String name) {
         List<InetSocketAddress> nodes = new ArrayList<>();
-        for (String each : need(name).split(",", -1)) {
+        for (String each : required(name).split(",", -1)) {
             int colon = each.lastIndexOf(':');
             nodes.add(new InetSocketAddress(each.substring(0, colon), Integer.parseInt(each.substring(colon + 1))));
         }
@@ -57,7 +57,7 @@ record Arguments(Map<String, String> values) {
     /** Returns the data directories, in the order of the nodes. */
     List<Path> directories() {
         List<Path> directories = new ArrayList<>();
-        for (String each : need("directories").split(",", -1)) {
+        for (String each : required("directories").split(",", -1)) {
             directories.add(Path.of(each));
         }
         return directories;
@@ -72,19 +72,19 @@ record Arguments(Map<String, String> values) {
      * Returns the secrets of the names listed in the given option. The credentials file has one "name secret" pair per
      * line.
      */
-    Map<String, String> secrets(String who) throws IOException {
+    Map<String, String> secrets(String option) throws IOException {
         Map<String, String> all = new HashMap<>();
-        for (String line : Files.readAllLines(Path.of(need("credentials")))) {
+        for (String line : Files.readAllLines(Path.of(required("credentials")))) {
             int space = line.indexOf(' ');
             if (space > 0) {
                 all.put(line.substring(0, space), line.substring(space + 1));
             }
         }
         Map<String, String> chosen = new LinkedHashMap<>();
-        for (String name : need(who).split(",", -1)) {
+        for (String name : required(option).split(",", -1)) {
             String secret = all.get(name);
             if (secret == null) {
-                throw new IllegalArgumentException(need("credentials") + " has no line for " + name);
+                throw new IllegalArgumentException(required("credentials") + " has no line for " + name);
             }
             chosen.put(name, secret);
         }

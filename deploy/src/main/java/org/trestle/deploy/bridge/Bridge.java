@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A minimal call bridge: a component (XEP-0114) that stays connected to one or more nodes. The newest connection
  * receives the stanzas addressed to the bridge, and the others stand by. With more than one connection, a node failure
- * loses no stanza; see {@link Outbox} and {@link Repeats}.
+ * loses no stanza; see {@link ResendQueue} and {@link DuplicateDetector}.
  */
 final class Bridge {
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
     /** Receives the events of a bridge, on the threads of its connections. */
     interface Listener {
         void connected(Bridge bridge, InetSocketAddress node);
 
-        void disconnected(Bridge bridge, InetSocketAddress node, String why);
+        void disconnected(Bridge bridge, InetSocketAddress node, String reason);
 
         void message(Bridge bridge, String from, String body);
 
@@ -34,11 +34,11 @@ final class Bridge {
     private final List<InetSocketAddress> nodes;
     private final Listener listener;
     private final SampleCalls calls;
-    private final List<BridgeLine> lines = new ArrayList<>();
-    private final ReentrantLock choosing = new ReentrantLock();
-    private final Outbox outbox = new Outbox(this::connection);
-    private final Repeats repeats = new Repeats();
-    private volatile BridgeLine speaking;
+    private final List<BridgeConnection> lines = new ArrayList<>();
+    private final ReentrantLock lock = new ReentrantLock();
+    private final ResendQueue outbox = new ResendQueue(this::connection);
+    private final DuplicateDetector duplicates = new DuplicateDetector();
+    private volatile BridgeConnection activeLine;
 
     /**
      * @param jid the component's domain, such as cb1.trestle.test
@@ -57,9 +57,9 @@ final class Bridge {
         this.listener = listener;
         this.calls = new SampleCalls(jid);
         for (int i = 0; i < connections; i++) {
-            lines.add(new BridgeLine(this, secret, timer));
+            lines.add(new BridgeConnection(this, secret, timer));
         }
-        speaking = lines.get(0);
+        activeLine = lines.get(0);
     }
 
     String jid() {
@@ -74,29 +74,29 @@ final class Bridge {
     /** Returns the node through which the bridge sends, or null if it is disconnected. */
     @Nullable
     InetSocketAddress node() {
-        BridgeLine line = line();
+        BridgeConnection line = line();
         return line == null ? null : line.node();
     }
 
     /** Returns whether all connections are established. */
-    boolean isComplete() {
+    boolean isFullyConnected() {
         return lines.stream().allMatch(line -> line.node() != null);
     }
 
     void start() {
-        lines.forEach(BridgeLine::start);
+        lines.forEach(BridgeConnection::start);
     }
 
     void close() {
-        lines.forEach(BridgeLine::close);
+        lines.forEach(BridgeConnection::close);
     }
 
     /**
      * Selects the node for a connection's next attempt: the first one after its previous target that no other
      * connection uses.
      */
-    InetSocketAddress next(BridgeLine line) {
-        choosing.lock();
+    InetSocketAddress next(BridgeConnection line) {
+        lock.lock();
         try {
             InetSocketAddress last = line.target();
             int from = last == null ? lines.indexOf(line) : nodes.indexOf(last) + 1;
@@ -108,7 +108,7 @@ final class Bridge {
             }
             return nodes.get(from % nodes.size());
         } finally {
-            choosing.unlock();
+            lock.unlock();
         }
     }
 
@@ -117,9 +117,9 @@ final class Bridge {
         listener.connected(this, node);
     }
 
-    void disconnected(InetSocketAddress node, String why) {
+    void disconnected(InetSocketAddress node, String reason) {
         follow();
-        listener.disconnected(this, node, why);
+        listener.disconnected(this, node, reason);
     }
 
     private boolean hasStandby() {
@@ -128,35 +128,35 @@ final class Bridge {
 
     private void follow() {
         if (hasStandby()) {
-            outbox.follow();
+            outbox.switchConnection();
         }
     }
 
     /** Returns the number of resent stanzas. */
-    long sentAgain() {
-        return outbox.again();
+    long resentCount() {
+        return outbox.resentCount();
     }
 
     /** Returns the number of received duplicates that were dropped. */
-    long leftOut() {
-        return repeats.count();
+    long duplicateCount() {
+        return duplicates.count();
     }
 
     /**
      * Waits until older connections have no unread input. When the active connection changes, the last stanzas on the
      * previous one must be handled first to preserve the order.
      */
-    void awaitOlder(BridgeLine line) {
-        long end = System.nanoTime() + PATIENCE_NANOS;
-        for (BridgeLine other : lines) {
+    void awaitOlder(BridgeConnection line) {
+        long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;
+        for (BridgeConnection other : lines) {
             while (other != line && other.isOlder(line) && !other.isIdle() && System.nanoTime() - end < 0) {
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(POLL_INTERVAL_NANOS);
             }
         }
     }
 
     /** Handles a received stanza and returns the stanzas to send in response. */
-    List<String> take(String name, Received stanza) {
+    List<String> handle(String name, ReceivedStanza stanza) {
         String from = stanza.attribute("from");
         String id = stanza.attribute("id");
         String type = stanza.attribute("type");
@@ -165,16 +165,16 @@ final class Bridge {
             return List.of();
         }
         if (to != null && to.contains("@")) {
-            choosing.lock();
+            lock.lock();
             try {
-                return calls.take(stanza);
+                return calls.handle(stanza);
             } finally {
-                choosing.unlock();
+                lock.unlock();
             }
         } else if (name.equals("message") && "error".equals(type)) {
             listener.returned(this, from, String.valueOf(id));
         } else if (name.equals("message")) {
-            if (!hasStandby() || id == null || repeats.isNew(from, id)) {
+            if (!hasStandby() || id == null || duplicates.isNew(from, id)) {
                 listener.message(this, from, stanza.body());
             }
         } else if (name.equals("iq") && "result".equals(type) && jid.endsWith("." + from)) {
@@ -185,8 +185,8 @@ final class Bridge {
         return List.of();
     }
 
-    private String answer(Received stanza) {
-        return new Question(
+    private String answer(ReceivedStanza stanza) {
+        return new BridgeIqRequest(
                         "set".equals(stanza.attribute("type")),
                         String.valueOf(stanza.attribute("from")),
                         stanza.attribute("to") == null ? jid : String.valueOf(stanza.attribute("to")),
@@ -198,31 +198,32 @@ final class Bridge {
 
     /** Sends a message. Returns false if it cannot be sent. */
     boolean send(String to, String id, String body) {
-        return say("<message from='" + jid + "' to='" + to + "' id='" + id + "'><body>" + body + "</body></message>");
+        return sendStanza(
+                "<message from='" + jid + "' to='" + to + "' id='" + id + "'><body>" + body + "</body></message>");
     }
 
-    boolean say(String stanza) {
+    boolean sendStanza(String stanza) {
         if (hasStandby()) {
             return outbox.send(stanza);
         }
-        Outbox.Connection only = connection();
+        ResendQueue.Connection only = connection();
         return only != null && only.write(stanza);
     }
 
-    private Outbox.@Nullable Connection connection() {
-        BridgeLine line = line();
+    private ResendQueue.@Nullable Connection connection() {
+        BridgeConnection line = line();
         return line == null ? null : line.connection();
     }
 
     /** Returns the connection used for sending. Another one is chosen only when the current one is lost. */
-    private @Nullable BridgeLine line() {
-        BridgeLine last = speaking;
+    private @Nullable BridgeConnection line() {
+        BridgeConnection last = activeLine;
         if (last.node() != null) {
             return last;
         }
-        for (BridgeLine line : lines) {
+        for (BridgeConnection line : lines) {
             if (line.node() != null) {
-                speaking = line;
+                activeLine = line;
                 return line;
             }
         }

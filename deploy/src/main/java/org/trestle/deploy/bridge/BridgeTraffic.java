@@ -21,8 +21,8 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
         return thread;
     });
     private final Map<String, Bridge> bridges = new LinkedHashMap<>();
-    private final List<Exchange> exchanges = new ArrayList<>();
-    private final Map<String, Exchange> byPair = new HashMap<>();
+    private final List<MessageFlow> exchanges = new ArrayList<>();
+    private final Map<String, MessageFlow> byPair = new HashMap<>();
     private final Consumer<String> journal;
     private @Nullable ScheduledFuture<?> sending;
 
@@ -48,7 +48,7 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
         for (String from : bridges.keySet()) {
             for (String to : bridges.keySet()) {
                 if (!from.equals(to)) {
-                    Exchange exchange = new Exchange(from, to);
+                    MessageFlow exchange = new MessageFlow(from, to);
                     exchanges.add(exchange);
                     byPair.put(from + " " + to, exchange);
                 }
@@ -61,8 +61,8 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
     }
 
     /** Returns whether every bridge has all its connections. */
-    boolean isComplete() {
-        return bridges.values().stream().allMatch(Bridge::isComplete);
+    boolean isFullyConnected() {
+        return bridges.values().stream().allMatch(Bridge::isFullyConnected);
     }
 
     /** Makes each bridge send one stanza to every other bridge every {@code millis}. */
@@ -77,7 +77,7 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
     }
 
     private void sendAll() {
-        for (Exchange exchange : exchanges) {
+        for (MessageFlow exchange : exchanges) {
             Bridge bridge = bridges.get(exchange.from());
             if (bridge != null) {
                 exchange.send(bridge);
@@ -85,7 +85,7 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
         }
     }
 
-    public List<Exchange> exchanges() {
+    public List<MessageFlow> exchanges() {
         return exchanges;
     }
 
@@ -105,7 +105,7 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
 
     @Override
     public void message(Bridge bridge, String from, String body) {
-        Exchange exchange = byPair.get(from + " " + bridge.jid());
+        MessageFlow exchange = byPair.get(from + " " + bridge.jid());
         if (exchange != null) {
             exchange.delivered(body);
         }
@@ -113,7 +113,7 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
 
     @Override
     public void returned(Bridge bridge, String to, String id) {
-        Exchange exchange = byPair.get(bridge.jid() + " " + to);
+        MessageFlow exchange = byPair.get(bridge.jid() + " " + to);
         if (exchange != null) {
             exchange.returned(id);
         }

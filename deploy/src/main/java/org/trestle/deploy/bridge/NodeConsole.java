@@ -13,7 +13,7 @@ import java.nio.file.Path;
 
 /** Runs console commands directly over a node's socket, which avoids starting a process for each command. */
 final class NodeConsole {
-    private static final int LIMIT = 16 << 20;
+    private static final int MAX_FRAME_BYTES = 16 << 20;
 
     private NodeConsole() {}
 
@@ -21,7 +21,7 @@ final class NodeConsole {
     record Answer(boolean success, String text) {}
 
     /** Runs a command. Throws if no node with this data directory answers. */
-    static Answer ask(Path directory, String... words) throws IOException {
+    static Answer execute(Path directory, String... words) throws IOException {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
             send(channel, words);
@@ -57,7 +57,7 @@ final class NodeConsole {
         while (true) {
             int type = in.readByte();
             int length = in.readInt();
-            if (length < 0 || length > LIMIT) {
+            if (length < 0 || length > MAX_FRAME_BYTES) {
                 throw new IOException("not the console: a frame of " + length + " bytes");
             }
             byte[] content = in.readNBytes(length);

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * ends. {@code failover} kills the leader during the exchange and prints the effect on the bridges.
  */
 public final class SampleBridges {
-    private static final long EVERY_MILLIS = 1000;
+    private static final long SEND_INTERVAL_MILLIS = 1000;
 
     private SampleBridges() {}
 
@@ -26,7 +26,7 @@ public final class SampleBridges {
             Arguments arguments = Arguments.of(words, 1);
             switch (mode) {
                 case "run" -> run(arguments);
-                case "failover" -> System.exit(new Failover(arguments).run() ? 0 : 1);
+                case "failover" -> System.exit(new FailoverDemo(arguments).run() ? 0 : 1);
                 default -> throw new IllegalArgumentException("expected run or failover, got \"" + mode + "\"");
             }
         } catch (IllegalArgumentException wrong) {
@@ -36,10 +36,10 @@ public final class SampleBridges {
     }
 
     private static void run(Arguments arguments) throws IOException, InterruptedException {
-        Path state = Path.of(arguments.need("state"));
-        BridgeTraffic traffic = new BridgeTraffic(arguments.secrets(), arguments.nodes(), SampleBridges::say);
+        Path state = Path.of(arguments.required("state"));
+        BridgeTraffic traffic = new BridgeTraffic(arguments.secrets(), arguments.nodes(), SampleBridges::log);
         traffic.connect();
-        traffic.send(arguments.number("every", EVERY_MILLIS));
+        traffic.send(arguments.number("every", SEND_INTERVAL_MILLIS));
         Executors.newSingleThreadScheduledExecutor()
                 .scheduleWithFixedDelay(() -> write(state, traffic), 200, 500, TimeUnit.MILLISECONDS);
         new CountDownLatch(1).await();
@@ -51,7 +51,7 @@ public final class SampleBridges {
             var node = bridge.node();
             long sent = 0;
             long delivered = 0;
-            for (Exchange exchange : traffic.exchanges()) {
+            for (MessageFlow exchange : traffic.exchanges()) {
                 sent += exchange.from().equals(bridge.jid()) ? exchange.sent() : 0;
                 delivered += exchange.to().equals(bridge.jid()) ? exchange.deliveredCount() : 0;
             }
@@ -68,11 +68,11 @@ public final class SampleBridges {
             Files.writeString(fresh, text);
             Files.move(fresh, state, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException unwritable) {
-            say("cannot write " + state + ": " + unwritable.getMessage());
+            log("cannot write " + state + ": " + unwritable.getMessage());
         }
     }
 
-    static void say(String line) {
+    static void log(String line) {
         System.out.println(LocalTime.now().truncatedTo(ChronoUnit.MILLIS) + " " + line);
     }
 }

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class SampleCall {
     /** The maximum number of participants in a call. */
-    static final int MOST = 6;
+    static final int MAX_PARTICIPANTS = 6;
 
     /** The maximum number of remembered invitations. The oldest one is dropped first. */
-    private static final int INVITED = 100;
+    private static final int MAX_INVITATIONS = 100;
 
     private final String jid;
     private final String name;
     private final String passcode;
     private final Set<String> invited = new LinkedHashSet<>();
-    private final Map<String, Person> people = new LinkedHashMap<>();
+    private final Map<String, Participant> participants = new LinkedHashMap<>();
 
     /**
      * A participant.
@@ -29,7 +29,7 @@ final class SampleCall {
      * @param jid the full JID
      * @param presence the presence content that the other participants receive
      */
-    record Person(String jid, String presence) {}
+    record Participant(String jid, String presence) {}
 
     /** @param passcode empty for a call that is open to anyone who knows its ID */
     SampleCall(String jid, String name, String passcode) {
@@ -52,11 +52,11 @@ final class SampleCall {
         if (!passcode.isEmpty() && !passcode.equals(typed)) {
             return "not-authorized";
         }
-        if (people.size() >= MOST) {
+        if (participants.size() >= MAX_PARTICIPANTS) {
             return "resource-constraint";
         }
         invited.add(guest);
-        if (invited.size() > INVITED) {
+        if (invited.size() > MAX_INVITATIONS) {
             invited.remove(invited.iterator().next());
         }
         return null;
@@ -68,10 +68,10 @@ final class SampleCall {
      */
     boolean enter(String full, String presence) {
         String account = account(full);
-        boolean isBack = people.containsKey(place(account));
-        boolean allowed = isBack || (invited.contains(account) && people.size() < MOST);
+        boolean isBack = participants.containsKey(nickname(account));
+        boolean allowed = isBack || (invited.contains(account) && participants.size() < MAX_PARTICIPANTS);
         if (allowed) {
-            people.put(place(account), new Person(full, presence));
+            participants.put(nickname(account), new Participant(full, presence));
         }
         return allowed;
     }
@@ -79,25 +79,25 @@ final class SampleCall {
     /** Removes a participant and returns its nickname, or null if the JID was not in the call. */
     @Nullable
     String leave(String full) {
-        String place = place(account(full));
-        Person person = people.get(place);
+        String nickname = nickname(account(full));
+        Participant person = participants.get(nickname);
         if (person == null || !person.jid.equals(full)) {
             return null;
         }
-        people.remove(place);
-        return place;
+        participants.remove(nickname);
+        return nickname;
     }
 
     /** Returns the participants by nickname, which is the resource of the call's JID at which the others reach them. */
-    Map<String, Person> people() {
-        return people;
+    Map<String, Participant> participants() {
+        return participants;
     }
 
     /** Returns the nickname of a participant, or null if the JID is not in the call. */
     @Nullable
-    String placeOf(String full) {
-        Person person = people.get(place(account(full)));
-        return person != null && person.jid.equals(full) ? place(account(full)) : null;
+    String nicknameOf(String full) {
+        Participant person = participants.get(nickname(account(full)));
+        return person != null && person.jid.equals(full) ? nickname(account(full)) : null;
     }
 
     private static String account(String full) {
@@ -105,7 +105,7 @@ final class SampleCall {
         return slash < 0 ? full : full.substring(0, slash);
     }
 
-    private static String place(String account) {
+    private static String nickname(String account) {
         return account.substring(0, Math.max(0, account.indexOf('@')));
     }
 }

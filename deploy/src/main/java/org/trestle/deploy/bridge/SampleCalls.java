@@ -1,6 +1,6 @@
 package org.trestle.deploy.bridge;
 
-import static org.trestle.deploy.bridge.Received.escape;
+import static org.trestle.deploy.bridge.ReceivedStanza.escape;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,39 +38,39 @@ final class SampleCalls {
     /**
      * Answers a request to admit a guest to a call, which only the server may send. Also pings the call's participants.
      */
-    String join(Received question) {
-        SampleCall call = calls.get(question.first().getOrDefault("call", ""));
+    String join(ReceivedStanza request) {
+        SampleCall call = calls.get(request.first().getOrDefault("call", ""));
         String server = domain.substring(domain.indexOf('.') + 1);
-        if (call == null || !server.equals(question.attribute("from"))) {
-            return error(question, "item-not-found");
+        if (call == null || !server.equals(request.attribute("from"))) {
+            return error(request, "item-not-found");
         }
         String refusal = call.invite(
-                question.first().getOrDefault("guest", ""), question.first().get("passcode"));
+                request.first().getOrDefault("guest", ""), request.first().get("passcode"));
         return (refusal != null
-                        ? error(question, refusal)
+                        ? error(request, refusal)
                         : stanza(
                                 "iq",
                                 "result",
                                 domain,
-                                String.valueOf(question.attribute("from")),
-                                question.attribute("id"),
+                                String.valueOf(request.attribute("from")),
+                                request.attribute("id"),
                                 "<call xmlns='" + NAMESPACE + "' jid='" + call.jid() + "' name='" + escape(call.name())
                                         + "'/>"))
-                + ask(call);
+                + pingParticipants(call);
     }
 
     /**
      * Pings all participants (XEP-0199). The server returns an error for any that left while this bridge was
      * disconnected.
      */
-    private static String ask(SampleCall call) {
-        return call.people().values().stream()
+    private static String pingParticipants(SampleCall call) {
+        return call.participants().values().stream()
                 .map(person -> stanza("iq", "get", call.jid(), person.jid(), PING, "<ping xmlns='urn:xmpp:ping'/>"))
                 .collect(Collectors.joining());
     }
 
     /** Handles a stanza addressed to a call or to one of its participants, and returns the stanzas to send. */
-    List<String> take(Received stanza) {
+    List<String> handle(ReceivedStanza stanza) {
         String to = String.valueOf(stanza.attribute("to"));
         int slash = to.indexOf('/');
         SampleCall call = calls.get(to.substring(0, to.indexOf('@')));
@@ -85,64 +85,65 @@ final class SampleCalls {
         if (stanza.name().equals("presence")) {
             return "unavailable".equals(stanza.attribute("type")) ? left(call, from) : entered(call, from, stanza);
         }
-        String place = call.placeOf(from);
-        SampleCall.Person other = slash < 0 ? null : call.people().get(to.substring(slash + 1));
-        if (place == null || other == null) {
-            return refusal(stanza, place == null ? "not-acceptable" : "item-not-found");
+        String nickname = call.nicknameOf(from);
+        SampleCall.Participant other = slash < 0 ? null : call.participants().get(to.substring(slash + 1));
+        if (nickname == null || other == null) {
+            return refusal(stanza, nickname == null ? "not-acceptable" : "item-not-found");
         }
         return List.of(stanza(
                 stanza.name(),
                 stanza.attribute("type"),
-                call.jid() + "/" + place,
+                call.jid() + "/" + nickname,
                 other.jid(),
                 stanza.attribute("id"),
                 stanza.content()));
     }
 
     /** A new participant receives the presence of the others first and its own presence last. */
-    private static List<String> entered(SampleCall call, String from, Received presence) {
-        boolean isNew = call.placeOf(from) == null;
+    private static List<String> entered(SampleCall call, String from, ReceivedStanza presence) {
+        boolean isNew = call.nicknameOf(from) == null;
         if (!call.enter(from, presence.content())) {
             return refusal(presence, "registration-required");
         }
-        String place = call.placeOf(from);
-        List<String> told = new ArrayList<>();
+        String nickname = call.nicknameOf(from);
+        List<String> output = new ArrayList<>();
         if (isNew) {
-            call.people().forEach((other, person) -> {
-                if (!other.equals(place)) {
-                    told.add(stanza("presence", null, call.jid() + "/" + other, from, null, person.presence()));
+            call.participants().forEach((other, person) -> {
+                if (!other.equals(nickname)) {
+                    output.add(stanza("presence", null, call.jid() + "/" + other, from, null, person.presence()));
                 }
             });
         }
-        for (SampleCall.Person person : call.people().values()) {
+        for (SampleCall.Participant person : call.participants().values()) {
             if (!person.jid().equals(from)) {
-                told.add(stanza("presence", null, call.jid() + "/" + place, person.jid(), null, presence.content()));
+                output.add(
+                        stanza("presence", null, call.jid() + "/" + nickname, person.jid(), null, presence.content()));
             }
         }
-        told.add(stanza("presence", null, call.jid() + "/" + place, from, null, presence.content() + SELF));
-        return told;
+        output.add(stanza("presence", null, call.jid() + "/" + nickname, from, null, presence.content() + SELF));
+        return output;
     }
 
     /** Marks a presence as the recipient's own (XEP-0045 7.2.2). */
     private static final String SELF = "<x xmlns='http://jabber.org/protocol/muc#user'><status code='110'/></x>";
 
     private static List<String> left(SampleCall call, String from) {
-        String place = call.leave(from);
-        return place == null
+        String nickname = call.leave(from);
+        return nickname == null
                 ? List.of()
-                : call.people().values().stream()
+                : call.participants().values().stream()
                         .map(person ->
-                                stanza("presence", "unavailable", call.jid() + "/" + place, person.jid(), null, ""))
+                                stanza("presence", "unavailable", call.jid() + "/" + nickname, person.jid(), null, ""))
                         .toList();
     }
 
-    private static List<String> refusal(Received stanza, String condition) {
+    private static List<String> refusal(ReceivedStanza stanza, String condition) {
         String type = stanza.attribute("type");
         boolean isAnswer = "error".equals(type) || "result".equals(type);
         return isAnswer ? List.of() : List.of(error(stanza, condition));
     }
 
-    private static String error(Received stanza, String condition) {
+    private static String error(ReceivedStanza stanza, String condition) {
         return stanza(
                 stanza.name(),
                 "error",

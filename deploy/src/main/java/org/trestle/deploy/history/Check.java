@@ -15,8 +15,8 @@ final class Check {
             System.exit(2);
         }
         try {
-            Verdict verdict = Verdict.on(Path.of(arguments[0]));
-            System.out.print(verdict.words(SHOWN));
+            HistoryVerdict verdict = HistoryVerdict.on(Path.of(arguments[0]));
+            System.out.print(verdict.report(SHOWN));
             System.exit(verdict.holds() ? 0 : 1);
         } catch (IllegalArgumentException noHistory) {
             System.err.println(arguments[0] + " is no history: " + noHistory.getMessage());

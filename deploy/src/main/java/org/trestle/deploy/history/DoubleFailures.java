@@ -34,13 +34,13 @@ final class DoubleFailures {
     private final List<Period> periods = new ArrayList<>(List.of(new Period(0)));
     private final Map<String, String> locations = new HashMap<>();
 
-    void take(Event event) {
+    void accept(HistoryEvent event) {
         Period current = periods.get(periods.size() - 1);
-        switch (event.what()) {
+        switch (event.type()) {
             case FAILS -> current.failed.add(event.node());
             case BINDS, RESUMES -> {
-                locations.put(event.who(), event.node());
-                current.visits(event.who(), event.node());
+                locations.put(event.actor(), event.node());
+                current.visits(event.actor(), event.node());
             }
             case BEGINS -> {
                 if (current.failed.isEmpty()) {
@@ -59,17 +59,17 @@ final class DoubleFailures {
     }
 
     /** Whether {@code event} falls into a double failure that includes {@code node}. Valid after the last event. */
-    boolean involves(Event event, String node) {
+    boolean involves(HistoryEvent event, String node) {
         Period period = period(event);
         return period.failed.size() > 1 && period.failed.contains(node);
     }
 
     /** Whether {@code event} falls into a double failure that includes a node of the client's session. Valid after the last event. */
-    boolean affects(Event event, String client) {
+    boolean affects(HistoryEvent event, String client) {
         return period(event).visited.getOrDefault(client, Set.of()).stream().anyMatch(node -> involves(event, node));
     }
 
-    private Period period(Event event) {
+    private Period period(HistoryEvent event) {
         return periods.stream()
                 .filter(each -> each.firstLine <= event.line() && event.line() < each.lastLine)
                 .findFirst()

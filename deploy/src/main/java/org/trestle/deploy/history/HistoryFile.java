@@ -10,12 +10,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import org.trestle.deploy.history.Event.What;
+import org.trestle.deploy.history.HistoryEvent.Type;
 
 /** Writes a history. Lines appear in the order of the calls. Thread-safe. */
 public final class HistoryFile implements AutoCloseable {
     private static final long WATCH_MILLIS = 20;
-    private static final long STILL_MICROS = 100_000;
+    private static final long PAUSE_THRESHOLD_MICROS = 100_000;
 
     private final ReentrantLock writing = new ReentrantLock();
     private final BufferedWriter out;
@@ -37,10 +37,10 @@ public final class HistoryFile implements AutoCloseable {
     /** Records pauses of this process. Events during a pause get late timestamps, which the checker must allow for. */
     private void watch() {
         long now = System.nanoTime();
-        long still = (now - watched) / 1000;
+        long pausedMicros = (now - watched) / 1000;
         watched = now;
-        if (still > STILL_MICROS) {
-            write("history", Event.NOWHERE, What.STOOD_STILL, Long.toString(still));
+        if (pausedMicros > PAUSE_THRESHOLD_MICROS) {
+            write("history", HistoryEvent.NO_NODE, Type.STOOD_STILL, Long.toString(pausedMicros));
         }
     }
 
@@ -49,12 +49,12 @@ public final class HistoryFile implements AutoCloseable {
         return Long.toString((nanos - begun) / 1000);
     }
 
-    public void write(String who, String node, What what, String... words) {
+    public void write(String actor, String node, Type what, String... words) {
         writing.lock();
         try {
             if (!closed) {
                 long micros = (System.nanoTime() - begun) / 1000;
-                out.write(new Event(++lines, micros, who, node, what, List.of(words)) + "\n");
+                out.write(new HistoryEvent(++lines, micros, actor, node, what, List.of(words)) + "\n");
             }
         } catch (IOException full) {
             throw new UncheckedIOException(full);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class ResultsTest {
     private final Results results = new Results();
 
-    private Results.Row row(List<Aim> aims, double... values) {
-        results.takesPart("a", "1.0");
+    private Results.Row row(List<PerformanceTarget> aims, double... values) {
+        results.addServer("a", "1.0");
         Results.Row row = results.row("chat", "µs", aims);
         for (double value : values) {
             row.add("a", new Workload.Sample(value, value + "!"));
@@ -47,8 +47,8 @@ final class ResultsTest {
 
     @Test
     void everyServerIsJudgedByTheWorseOfTwo() {
-        Results.Row row = row(List.of(Aim.atMost("a", 4), Aim.ofBest("a", 0.5, "b")), 3, 5);
-        results.takesPart("b", "2.0");
+        Results.Row row = row(List.of(PerformanceTarget.atMost("a", 4), PerformanceTarget.ofBest("a", 0.5, "b")), 3, 5);
+        results.addServer("b", "2.0");
         row.add("b", new Workload.Sample(10, ""));
         row.add("b", new Workload.Sample(8, ""));
         assertTrue(
@@ -59,24 +59,25 @@ final class ResultsTest {
     }
 
     @Test
-    void theWordsSayHowManyRoundsAndWhichOfThemIsShown() {
-        assertEquals("One round", Results.asWords(1, true));
-        assertEquals("The worse of 2 rounds (range in parentheses)", Results.asWords(2, true));
-        assertEquals("The worse of 2 rounds", Results.asWords(2, false));
-        assertEquals("Median of 3 rounds (range in parentheses)", Results.asWords(3, true));
-        assertEquals("Median of 4 rounds, using the worse middle value", Results.asWords(4, false));
+    void describesTheRounds() {
+        assertEquals("One round", Results.describeRounds(1, true));
+        assertEquals("The worse of 2 rounds (range in parentheses)", Results.describeRounds(2, true));
+        assertEquals("The worse of 2 rounds", Results.describeRounds(2, false));
+        assertEquals("Median of 3 rounds (range in parentheses)", Results.describeRounds(3, true));
+        assertEquals("Median of 4 rounds, using the worse middle value", Results.describeRounds(4, false));
     }
 
     @Test
-    void whatIsKeptInAFileIsWhatWasMeasured(@TempDir Path directory) throws Exception {
-        Results.Row row = row(List.of(Aim.atMost("a", 4.25), Aim.ofBest("a", 0.5, "b", "c d")), 3.125, 5);
-        results.takesPart("b", "");
+    void resultsFileRoundTrips(@TempDir Path directory) throws Exception {
+        Results.Row row = row(
+                List.of(PerformanceTarget.atMost("a", 4.25), PerformanceTarget.ofBest("a", 0.5, "b", "c d")), 3.125, 5);
+        results.addServer("b", "");
         row.failures().put("b", "no port");
         row.add("a", new Workload.Sample(1, ""));
         results.note(Results.ROUNDS, 3);
         results.note("machine", "2 cores, of something");
-        Rounds.write(directory, "chat", "Chat", "As measured.", results);
-        Results read = Rounds.read(directory, "chat");
+        BenchmarkRunner.write(directory, "chat", "Chat", "As measured.", results);
+        Results read = BenchmarkRunner.read(directory, "chat");
         assertEquals(results.table(), read.table());
         assertEquals(results.rows(), read.rows());
         assertEquals(3, read.rounds());
@@ -85,7 +86,7 @@ final class ResultsTest {
     }
 
     @Test
-    void aFileThatIsNotUnderstoodIsSaidWithItsLine(@TempDir Path directory) throws Exception {
+    void malformedFileErrorNamesTheLine(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("x.tsv");
         Files.writeString(file, "# first\nworkload\tchat\tµs\nsample\ta\tmany\n");
         IOException wrong = assertThrows(IOException.class, () -> ResultsFile.read(file));

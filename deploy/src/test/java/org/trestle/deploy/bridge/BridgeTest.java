@@ -33,19 +33,19 @@ final class BridgeTest {
         return text.toString();
     }
 
-    private static void say(Socket node, String text) throws IOException {
+    private static void send(Socket node, String text) throws IOException {
         node.getOutputStream().write(text.getBytes(UTF_8));
     }
 
     private static String ask(Socket node, String type, String content) throws IOException {
-        say(
+        send(
                 node,
                 "<iq type='" + type + "' from='bob@trestle.test/x' to='" + CB1 + "' id='q&amp;1'>" + content + "</iq>");
         return until(node.getInputStream(), "</iq>");
     }
 
     @Test
-    void answersWhatPeopleAskAndOverhearsWhatIsNotItsOwn() throws Exception {
+    void answersQueriesAndIgnoresForeignMessages() throws Exception {
         List<String> lines = new ArrayList<>();
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 BridgeTraffic traffic = new BridgeTraffic(
@@ -55,12 +55,12 @@ final class BridgeTest {
             traffic.connect();
             try (Socket node = server.accept()) {
                 until(node.getInputStream(), "to='" + CB1 + "'>");
-                say(
+                send(
                         node,
                         "<stream:stream xmlns='jabber:component:accept' xmlns:stream='http://etherx.jabber.org/streams'"
                                 + " from='" + CB1 + "' id='1'>");
                 until(node.getInputStream(), "</handshake>");
-                say(node, "<handshake/>");
+                send(node, "<handshake/>");
                 String answer = ask(node, "get", "<query xmlns='" + INFO + "'/>");
                 assertTrue(answer.contains("<query xmlns='" + INFO + "'><identity category='component'"), answer);
                 assertTrue(answer.contains("to='bob@trestle.test/x' id='q&amp;1'"), answer);
@@ -78,7 +78,7 @@ final class BridgeTest {
     /** Another program may use the other bridge's JID and send arbitrary content. */
     @Test
     void onlyNumberedStanzasCount() {
-        Exchange exchange = new Exchange(CB2, CB1);
+        MessageFlow exchange = new MessageFlow(CB2, CB1);
         for (String foreign : List.of("echo:812", "", "hello there", "1", "7 ", "99999999999999999999 1", "1 1 1")) {
             exchange.delivered(foreign);
         }
@@ -89,8 +89,8 @@ final class BridgeTest {
 
     /** If a node fails before acknowledging a stanza, the stanza may be returned although it was delivered. */
     @Test
-    void whatArrivedAndCameBackIsNotLost() {
-        Exchange exchange = new Exchange(CB2, CB1);
+    void deliveredAndReturnedStanzaIsNotLost() {
+        MessageFlow exchange = new MessageFlow(CB2, CB1);
         exchange.sending(1);
         exchange.sending(2);
         exchange.sending(3);

@@ -16,13 +16,13 @@ final class SampleCallsTest {
 
     private final SampleCalls calls = new SampleCalls("cb1.example.com");
 
-    private static Received read(String stanza) throws XMLStreamException {
+    private static ReceivedStanza read(String stanza) throws XMLStreamException {
         XMLStreamReader in = XMLInputFactory.newDefaultFactory()
                 .createXMLStreamReader(
                         new StringReader("<stream xmlns='jabber:component:accept'>" + stanza + "</stream>"));
         in.nextTag();
         in.nextTag();
-        return Received.read(in);
+        return ReceivedStanza.read(in);
     }
 
     private String join(String from, String call, String passcode, String guest) throws XMLStreamException {
@@ -32,7 +32,7 @@ final class SampleCallsTest {
     }
 
     private List<String> enter(String who) throws XMLStreamException {
-        return calls.take(read("<presence from='" + who + "@example.com/web' to='1000@cb1.example.com/" + who + "'>"
+        return calls.handle(read("<presence from='" + who + "@example.com/web' to='1000@cb1.example.com/" + who + "'>"
                 + NICK + "</presence>"));
     }
 
@@ -52,62 +52,64 @@ final class SampleCallsTest {
         join("example.com", "1000", "", "guest1");
         join("example.com", "1000", "", "guest2");
         assertEquals(1, enter("guest1").size());
-        List<String> told = enter("guest2");
+        List<String> received = enter("guest2");
         assertEquals(
                 List.of(
                         "<presence from='1000@cb1.example.com/guest1' to='guest2@example.com/web'>",
                         "<presence from='1000@cb1.example.com/guest2' to='guest1@example.com/web'>",
                         "<presence from='1000@cb1.example.com/guest2' to='guest2@example.com/web'>"),
-                told.stream()
+                received.stream()
                         .map(each -> each.substring(0, each.indexOf('>') + 1))
                         .toList());
-        assertTrue(told.get(0).contains(">A &amp; B &lt;b&gt;</nick>"), told.get(0));
-        assertTrue(told.get(2).contains("<status code='110'/>"), told.get(2));
+        assertTrue(received.get(0).contains(">A &amp; B &lt;b&gt;</nick>"), received.get(0));
+        assertTrue(received.get(2).contains("<status code='110'/>"), received.get(2));
 
         String jingle =
                 "<jingle xmlns='urn:xmpp:jingle:1' sid='a'><content xmlns='urn:xmpp:jingle:1' name='0'></content></jingle>";
         assertEquals(
                 List.of("<iq type='set' from='1000@cb1.example.com/guest2' to='guest1@example.com/web' id='7'>" + jingle
                         + "</iq>"),
-                calls.take(read("<iq type='set' id='7' from='guest2@example.com/web' to='1000@cb1.example.com/guest1'>"
-                        + jingle + "</iq>")));
-        assertTrue(calls.take(read("<iq type='set' id='7' from='eve@example.com/web' to='1000@cb1.example.com/guest1'>"
-                        + jingle + "</iq>"))
-                .get(0)
-                .contains("<not-acceptable "));
+                calls.handle(
+                        read("<iq type='set' id='7' from='guest2@example.com/web' to='1000@cb1.example.com/guest1'>"
+                                + jingle + "</iq>")));
+        assertTrue(
+                calls.handle(read("<iq type='set' id='7' from='eve@example.com/web' to='1000@cb1.example.com/guest1'>"
+                                + jingle + "</iq>"))
+                        .get(0)
+                        .contains("<not-acceptable "));
 
         assertEquals(
                 List.of("<presence type='unavailable' from='1000@cb1.example.com/guest2' to='guest1@example.com/web'>"
                         + "</presence>"),
-                calls.take(read(
+                calls.handle(read(
                         "<presence type='unavailable' from='guest2@example.com/web' to='1000@cb1.example.com'/>")));
     }
 
     @Test
-    void whoLeftUnheardIsMissedWhenSomebodyComes() throws Exception {
+    void joinDetectsDepartedParticipants() throws Exception {
         join("example.com", "1000", "", "guest1");
         enter("guest1");
         join("example.com", "1000", "", "guest2");
         enter("guest2");
         String asked = "<iq type='get' from='1000@cb1.example.com' to='guest%d@example.com/web' id='still-there'>";
-        String said = join("example.com", "1000", "", "guest3");
-        assertTrue(said.contains(asked.formatted(1)) && said.contains(asked.formatted(2)), said);
+        String output = join("example.com", "1000", "", "guest3");
+        assertTrue(output.contains(asked.formatted(1)) && output.contains(asked.formatted(2)), output);
 
         String answer = "<iq type='%s' id='still-there' from='guest%d@example.com/web' to='1000@cb1.example.com'/>";
-        assertEquals(List.of(), calls.take(read(answer.formatted("result", 2))));
+        assertEquals(List.of(), calls.handle(read(answer.formatted("result", 2))));
         assertEquals(
                 List.of("<presence type='unavailable' from='1000@cb1.example.com/guest1' to='guest2@example.com/web'>"
                         + "</presence>"),
-                calls.take(read(answer.formatted("error", 1))));
+                calls.handle(read(answer.formatted("error", 1))));
     }
 
     @Test
-    void sixFitIn() throws Exception {
-        for (int i = 1; i <= SampleCall.MOST; i++) {
+    void callIsLimitedToSixParticipants() throws Exception {
+        for (int i = 1; i <= SampleCall.MAX_PARTICIPANTS; i++) {
             join("example.com", "1000", "", "guest" + i);
             assertEquals(2 * i - 1, enter("guest" + i).size());
         }
         assertTrue(join("example.com", "1000", "", "guest7").contains("<resource-constraint "));
-        assertEquals(SampleCall.MOST, enter("guest6").size());
+        assertEquals(SampleCall.MAX_PARTICIPANTS, enter("guest6").size());
     }
 }

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  *     Retired keys are kept for a while so that a refusal can identify them
  */
 public record SharedKey(
-        int epoch, String secret, Instant made, @Nullable Instant retired) {
+        int epoch, String secret, Instant created, @Nullable Instant retired) {
     /** The minimum length, in characters, of a key that an operator supplies. */
-    public static final int LEAST = 16;
+    public static final int MIN_SECRET_LENGTH = 16;
 
     public SharedKey {
         if (epoch < 1) {
@@ -31,7 +31,7 @@ public record SharedKey(
     }
 
     public SharedKey retired(Instant when) {
-        return new SharedKey(epoch, secret, made, when);
+        return new SharedKey(epoch, secret, created, when);
     }
 
     @Override

@@ -9,7 +9,7 @@ import org.trestle.turn.stun.LongTermKey;
  */
 public record StaticUser(String name, String password) {
     /** The maximum length of a username in octets (RFC 8489 section 14.3 requires fewer than 509). */
-    public static final int LONGEST_NAME = 508;
+    public static final int MAX_NAME_BYTES = 508;
 
     public StaticUser {
         if (name.isEmpty() || password.isEmpty()) {

@@ -9,9 +9,9 @@ import java.util.TreeMap;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.DropReason;
 import org.trestle.turn.relay.FiveTuple;
-import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelayCounters.Count;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 
 /**
@@ -28,7 +28,7 @@ public record RelayUsage(
         int tcpRelays,
         Map<String, User> users,
         Map<Count, Long> counts,
-        Map<Refusal, Long> refusals,
+        Map<RelayRefusal, Long> refusals,
         Map<DropReason, Long> drops) {
 
     /** The traffic that the allocations of one account have relayed. */
@@ -73,9 +73,9 @@ public record RelayUsage(
         return sums;
     }
 
-    private static Map<Refusal, Long> refusals(List<RelayCounters> loops) {
-        Map<Refusal, Long> sums = new EnumMap<>(Refusal.class);
-        for (Refusal refusal : Refusal.values()) {
+    private static Map<RelayRefusal, Long> refusals(List<RelayCounters> loops) {
+        Map<RelayRefusal, Long> sums = new EnumMap<>(RelayRefusal.class);
+        for (RelayRefusal refusal : RelayRefusal.values()) {
             sums.put(
                     refusal, loops.stream().mapToLong(loop -> loop.get(refusal)).sum());
         }

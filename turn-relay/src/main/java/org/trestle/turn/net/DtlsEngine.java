@@ -14,28 +14,28 @@ import javax.net.ssl.SSLParameters;
 final class DtlsEngine {
 
     /** The size of a handshake datagram, chosen to fit the MTU of every path. */
-    private static final int HANDSHAKE_DATAGRAM = 1_200;
+    private static final int HANDSHAKE_DATAGRAM_BYTES = 1_200;
 
     /** The maximum size of a record (RFC 6347 section 4.1). */
-    private static final int LARGEST_DATAGRAM = 16_384 + 2_048;
+    private static final int MAX_DATAGRAM_BYTES = 16_384 + 2_048;
 
     private static final int MARGIN = 64;
 
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     /** The maximum number of records in a handshake flight, and of engine steps that produce no record. */
-    private static final int MOST_STEPS = 64;
+    private static final int MAX_STEPS = 64;
 
     private final SSLEngine engine;
-    private final Room room;
+    private final ScratchBuffer scratch;
     private boolean established;
 
     /**
      * An output buffer that all engines of one event loop share, because it is large and most engines live for only one
      * message.
      */
-    static final class Room {
-        private ByteBuffer bytes = ByteBuffer.allocate(LARGEST_DATAGRAM + MARGIN);
+    static final class ScratchBuffer {
+        private ByteBuffer bytes = ByteBuffer.allocate(MAX_DATAGRAM_BYTES + MARGIN);
 
         private ByteBuffer of(int size) {
             if (bytes.capacity() < size) {
@@ -45,21 +45,21 @@ final class DtlsEngine {
         }
     }
 
-    /** @param room the buffer of the only event loop that uses this engine */
-    DtlsEngine(SSLContext context, Room room) {
-        this.room = room;
+    /** @param scratch the buffer of the only event loop that uses this engine */
+    DtlsEngine(SSLContext context, ScratchBuffer scratch) {
+        this.scratch = scratch;
         engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         engine.setEnabledCipherSuites(TurnTls.forwardSecret(engine.getEnabledCipherSuites()));
-        packetSize(LARGEST_DATAGRAM);
+        packetSize(MAX_DATAGRAM_BYTES);
     }
 
     /**
      * Limits the packet size so that the handshake fits every path. Call this between the first ClientHello and the one
      * with the cookie.
      */
-    void handshakes() {
-        packetSize(HANDSHAKE_DATAGRAM);
+    void useHandshakePacketSize() {
+        packetSize(HANDSHAKE_DATAGRAM_BYTES);
     }
 
     private void packetSize(int bytes) {
@@ -83,13 +83,13 @@ final class DtlsEngine {
      * @param into receives at most one decrypted message; its position advances
      * @return the datagrams to send in response
      */
-    List<byte[]> take(ByteBuffer datagram, ByteBuffer into) throws SSLException {
-        for (int i = 0; i < MOST_STEPS && datagram.hasRemaining(); i++) {
+    List<byte[]> receive(ByteBuffer datagram, ByteBuffer into) throws SSLException {
+        for (int i = 0; i < MAX_STEPS && datagram.hasRemaining(); i++) {
             SSLEngineResult result = engine.unwrap(datagram, into);
-            tasks();
-            for (int j = 0; j < MOST_STEPS && again(); j++) {
+            runDelegatedTasks();
+            for (int j = 0; j < MAX_STEPS && needsUnwrapAgain(); j++) {
                 engine.unwrap(NOTHING, into);
-                tasks();
+                runDelegatedTasks();
             }
             if (result.bytesConsumed() == 0) {
                 break;
@@ -99,33 +99,33 @@ final class DtlsEngine {
     }
 
     /** Retransmits the last flight. */
-    List<byte[]> repeat() throws SSLException {
+    List<byte[]> retransmit() throws SSLException {
         return handshake(true);
     }
 
-    private List<byte[]> handshake(boolean repeat) throws SSLException {
+    private List<byte[]> handshake(boolean retransmit) throws SSLException {
         List<byte[]> out = new ArrayList<>();
-        boolean more = repeat;
-        for (int i = 0; i < MOST_STEPS && (more || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP); i++) {
+        boolean more = retransmit;
+        for (int i = 0; i < MAX_STEPS && (more || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP); i++) {
             more = false;
             byte[] record = wrap(NOTHING);
             if (record.length > 0) {
                 out.add(record);
             }
-            tasks();
+            runDelegatedTasks();
         }
         if (!established
                 && engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING
                 && engine.getSession().getProtocol().startsWith("DTLS")) {
             established = true;
-            packetSize(LARGEST_DATAGRAM);
+            packetSize(MAX_DATAGRAM_BYTES);
         }
         return out;
     }
 
     /** Encrypts a message into a datagram for the client. The result is empty if the engine cannot produce one. */
     byte[] wrap(ByteBuffer message) throws SSLException {
-        ByteBuffer out = room.of(engine.getSession().getPacketBufferSize() + MARGIN);
+        ByteBuffer out = scratch.of(engine.getSession().getPacketBufferSize() + MARGIN);
         engine.wrap(message, out);
         byte[] record = new byte[out.position()];
         out.flip();
@@ -139,11 +139,11 @@ final class DtlsEngine {
         return wrap(NOTHING);
     }
 
-    private boolean again() {
+    private boolean needsUnwrapAgain() {
         return engine.getHandshakeStatus() == HandshakeStatus.NEED_UNWRAP_AGAIN;
     }
 
-    private void tasks() {
+    private void runDelegatedTasks() {
         for (Runnable task = engine.getDelegatedTask(); task != null; task = engine.getDelegatedTask()) {
             task.run();
         }

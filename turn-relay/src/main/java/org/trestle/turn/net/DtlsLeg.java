@@ -11,30 +11,30 @@ import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
 
 /** A DTLS client whose address has been verified by the cookie exchange. */
-final class DtlsLeg extends ClientLeg implements Passing.Passable {
+final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableLeg {
 
     /**
      * The number of times that the last flight is retransmitted, about once per second, while the client does not
      * respond.
      */
-    private static final int REPEATS = 6;
+    private static final int MAX_RETRANSMISSIONS = 6;
 
-    private final DtlsClients clients;
+    private final DtlsListener clients;
     private final DtlsEngine engine;
-    private final DatagramLoop loop;
-    private Passing.@Nullable Passed elsewhere;
+    private final DatagramBatcher loop;
+    private CrossLoopForwarder.@Nullable ProxyLeg forwardTo;
     private boolean kept;
-    private boolean over;
-    private int repeats;
+    private boolean closed;
+    private int retransmissions;
 
-    DtlsLeg(FiveTuple fiveTuple, DtlsClients clients, DtlsEngine engine, DatagramLoop loop) {
+    DtlsLeg(FiveTuple fiveTuple, DtlsListener clients, DtlsEngine engine, DatagramBatcher loop) {
         super(fiveTuple);
         this.clients = clients;
         this.engine = engine;
         this.loop = loop;
     }
 
-    boolean isKept() {
+    boolean isRetained() {
         return kept;
     }
 
@@ -50,7 +50,7 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
         ByteBuffer plain = ByteBuffer.allocate(length + 64);
         boolean before = engine.isEstablished();
         try {
-            sendAll(engine.take(view.nioBuffer(from, length), plain));
+            sendAll(engine.receive(view.nioBuffer(from, length), plain));
         } catch (SSLException | IllegalStateException e) {
             clients.loop().counters().add(NetCounters.Count.HANDSHAKE_FAILED, before ? 0 : 1);
             end(!before);
@@ -70,8 +70,8 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
     private void deliver(ByteBuffer plain) {
         plain.flip();
         ByteBuf message = RelayLoop.buffer(plain.remaining()).writeBytes(plain);
-        if (elsewhere != null) {
-            elsewhere.take(message);
+        if (forwardTo != null) {
+            forwardTo.forward(message);
         } else {
             clients.loop().relay().fromClient(this, message);
         }
@@ -84,12 +84,12 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
     }
 
     /** Retransmits the last flight. Called about once per second until the handshake is complete. */
-    void waits() {
-        if (++repeats > REPEATS) {
+    void retransmit() {
+        if (++retransmissions > MAX_RETRANSMISSIONS) {
             return;
         }
         try {
-            sendAll(engine.repeat());
+            sendAll(engine.retransmit());
         } catch (SSLException | IllegalStateException e) {
             end(true);
         }
@@ -98,7 +98,7 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
     @Override
     public void send(ByteBuf message) {
         try {
-            if (engine.isEstablished() && !over) {
+            if (engine.isEstablished() && !closed) {
                 clients.send(engine.wrap(message.nioBuffer()), fiveTuple().client());
             }
         } catch (SSLException e) {
@@ -113,12 +113,12 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
         end(true);
     }
 
-    private void end(boolean say) {
-        if (over) {
+    private void end(boolean sendAlert) {
+        if (closed) {
             return;
         }
-        over = true;
-        if (say) {
+        closed = true;
+        if (sendAlert) {
             try {
                 clients.send(engine.close(), fiveTuple().client());
             } catch (SSLException e) {
@@ -126,23 +126,23 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
                 loop.counters().add(NetCounters.Count.DATAGRAMS_NOT_SENT, 1);
             }
         }
-        clients.forget(this, engine.isEstablished());
-        if (elsewhere != null) {
-            elsewhere.gone();
+        clients.remove(this, engine.isEstablished());
+        if (forwardTo != null) {
+            forwardTo.disconnected();
         } else {
-            clients.loop().relay().gone(this);
+            clients.loop().relay().clientClosed(this);
         }
     }
 
     @Override
-    public void kept() {
+    public void retained() {
         kept = true;
     }
 
     @Override
     public void released() {
         kept = false;
-        if (!over) {
+        if (!closed) {
             clients.loop().established(this);
         }
     }
@@ -153,12 +153,12 @@ final class DtlsLeg extends ClientLeg implements Passing.Passable {
     }
 
     @Override
-    public Executor home() {
+    public Executor eventLoop() {
         return loop.executor();
     }
 
     @Override
-    public void follow(Passing.@Nullable Passed leg) {
-        elsewhere = leg;
+    public void setForwardTarget(CrossLoopForwarder.@Nullable ProxyLeg leg) {
+        forwardTo = leg;
     }
 }

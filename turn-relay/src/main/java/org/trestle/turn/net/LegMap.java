@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class LegMap<L> {
 
-    private static final int FIRST_CAPACITY = 64;
+    private static final int INITIAL_CAPACITY = 64;
 
     private final long secret;
-    private long[] high = new long[FIRST_CAPACITY];
-    private long[] low = new long[FIRST_CAPACITY];
-    private int[] port = new int[FIRST_CAPACITY];
-    private @Nullable Object[] legs = new Object[FIRST_CAPACITY];
+    private long[] high = new long[INITIAL_CAPACITY];
+    private long[] low = new long[INITIAL_CAPACITY];
+    private int[] port = new int[INITIAL_CAPACITY];
+    private @Nullable Object[] legs = new Object[INITIAL_CAPACITY];
     private int size;
 
     LegMap(long secret) {
@@ -55,8 +55,8 @@ final class LegMap<L> {
         size--;
         // Shift back the following entries that a probe could no longer reach across the gap.
         for (int at = hole + 1 & mask; legs[at] != null; at = at + 1 & mask) {
-            int home = home(high[at], low[at], port[at]);
-            if ((at - home & mask) >= (at - hole & mask)) {
+            int preferredSlot = preferredSlot(high[at], low[at], port[at]);
+            if ((at - preferredSlot & mask) >= (at - hole & mask)) {
                 high[hole] = high[at];
                 low[hole] = low[at];
                 port[hole] = port[at];
@@ -78,14 +78,14 @@ final class LegMap<L> {
 
     private int place(long wantedHigh, long wantedLow, int wantedPort) {
         int mask = legs.length - 1;
-        int at = home(wantedHigh, wantedLow, wantedPort);
+        int at = preferredSlot(wantedHigh, wantedLow, wantedPort);
         while (legs[at] != null && (low[at] != wantedLow || port[at] != wantedPort || high[at] != wantedHigh)) {
             at = at + 1 & mask;
         }
         return at;
     }
 
-    private int home(long highHalf, long lowHalf, int number) {
+    private int preferredSlot(long highHalf, long lowHalf, int number) {
         long mixed = (lowHalf ^ secret) * 0x9e3779b97f4a7c15L;
         mixed = (mixed ^ mixed >>> 32 ^ highHalf) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 29 ^ number ^ secret) * 0x94d049bb133111ebL;

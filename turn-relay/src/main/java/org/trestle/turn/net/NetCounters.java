@@ -36,7 +36,7 @@ public final class NetCounters {
         /** Processed ICMP errors about datagrams sent to peers. */
         ICMP_ERRORS,
         /**
-         * Times that a relayed address received {@link PeerErrors#MOST} ICMP errors in one second and then ignored them
+         * Times that a relayed address received {@link IcmpErrorReader#MAX_ERRORS_PER_SECOND} ICMP errors in one second and then ignored them
          * for a second.
          */
         ICMP_PAUSED,

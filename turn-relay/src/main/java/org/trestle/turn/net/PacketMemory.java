@@ -21,10 +21,10 @@ final class PacketMemory {
     static final int HEADROOM = 64;
 
     /** The maximum size of a datagram, a run of coalesced datagrams, or a stream frame. */
-    static final int ROOM = 65_792;
+    static final int SLOT_BYTES = 65_792;
 
     // This is not a power of two, because the starts of all slots would then compete for a few CPU cache lines.
-    private static final int STRIDE = HEADROOM + ROOM + 5 * 64;
+    private static final int STRIDE = HEADROOM + SLOT_BYTES + 5 * 64;
 
     private final ByteBuf bytes;
     private final long address;
@@ -33,7 +33,7 @@ final class PacketMemory {
     private int streamEnd;
 
     PacketMemory() {
-        ByteBuffer memory = untouched(SLOTS * STRIDE).order(ByteOrder.nativeOrder());
+        ByteBuffer memory = allocateUntouched(SLOTS * STRIDE).order(ByteOrder.nativeOrder());
         address = Buffer.memoryAddress(memory);
         bytes = Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(memory));
         bytes.setIndex(0, bytes.capacity());
@@ -43,7 +43,7 @@ final class PacketMemory {
      * Allocates memory without touching it. Java would zero it and thereby commit every page: 17 MB on a node with two
      * event loops.
      */
-    private static ByteBuffer untouched(int size) {
+    private static ByteBuffer allocateUntouched(int size) {
         try {
             return new Memory(size).getByteBuffer(0, size);
         } catch (LinkageError noNativeParts) {
@@ -73,7 +73,7 @@ final class PacketMemory {
         return SLOTS - used;
     }
 
-    void take(int slots) {
+    void markUsed(int slots) {
         used += slots;
     }
 
@@ -83,10 +83,10 @@ final class PacketMemory {
     }
 
     /** Allocates room for stream data. Starts a new slot if necessary, in which case one must be free. */
-    int place(int size) {
+    int allocate(int size) {
         if (!fits(size)) {
             streamAt = slot(used++);
-            streamEnd = streamAt + ROOM;
+            streamEnd = streamAt + SLOT_BYTES;
         }
         int at = streamAt;
         streamAt += size;

@@ -21,10 +21,10 @@ public record ProxyHeader(
         boolean clientTls) {
 
     /** The length of the fixed part of the header in bytes. */
-    static final int FIXED = 16;
+    static final int FIXED_BYTES = 16;
 
     /** The maximum header length, which allows for the addresses and about a kilobyte of additional fields. */
-    static final int LONGEST = 1_024;
+    static final int MAX_BYTES = 1_024;
 
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
     private static final int TCP_IPV4 = 0x11;
@@ -33,28 +33,28 @@ public record ProxyHeader(
     private static final int CLIENT_SSL = 0x01;
 
     /** The result for data that is not a header, has another version or is too long. */
-    static final ProxyHeader WRONG = new ProxyHeader(-1, null, null, false, false);
+    static final ProxyHeader INVALID = new ProxyHeader(-1, null, null, false, false);
 
-    public boolean isWrong() {
+    public boolean isInvalid() {
         return length < 0;
     }
 
     /** Parses the header at the reader index without advancing the index. Returns null if more bytes are needed. */
     public static @Nullable ProxyHeader read(ByteBuf bytes) {
         int at = bytes.readerIndex();
-        int there = Math.min(SIGNATURE.length, bytes.readableBytes());
-        for (int i = 0; i < there; i++) {
+        int available = Math.min(SIGNATURE.length, bytes.readableBytes());
+        for (int i = 0; i < available; i++) {
             if (bytes.getByte(at + i) != SIGNATURE[i]) {
-                return WRONG;
+                return INVALID;
             }
         }
-        if (bytes.readableBytes() < FIXED) {
+        if (bytes.readableBytes() < FIXED_BYTES) {
             return null;
         }
         int command = bytes.getUnsignedByte(at + 12);
-        int length = FIXED + bytes.getUnsignedShort(at + 14);
-        if ((command != 0x20 && command != 0x21) || length > LONGEST) {
-            return WRONG;
+        int length = FIXED_BYTES + bytes.getUnsignedShort(at + 14);
+        if ((command != 0x20 && command != 0x21) || length > MAX_BYTES) {
+            return INVALID;
         }
         if (bytes.readableBytes() < length) {
             return null;
@@ -65,7 +65,7 @@ public record ProxyHeader(
     }
 
     private static ProxyHeader addresses(ByteBuf bytes, int at, int length, int family) {
-        if (family == TCP_IPV4 && length >= FIXED + 12) {
+        if (family == TCP_IPV4 && length >= FIXED_BYTES + 12) {
             return new ProxyHeader(
                     length,
                     new TransportAddress(
@@ -73,9 +73,9 @@ public record ProxyHeader(
                     new TransportAddress(
                             0, TransportAddress.ipv4(bytes.getInt(at + 20)), bytes.getUnsignedShort(at + 26)),
                     true,
-                    clientTls(bytes, at + FIXED + 12, at + length));
+                    clientTls(bytes, at + FIXED_BYTES + 12, at + length));
         }
-        if (family == TCP_IPV6 && length >= FIXED + 36) {
+        if (family == TCP_IPV6 && length >= FIXED_BYTES + 36) {
             return new ProxyHeader(
                     length,
                     new TransportAddress(
@@ -83,7 +83,7 @@ public record ProxyHeader(
                     new TransportAddress(
                             bytes.getLong(at + 32), bytes.getLong(at + 40), bytes.getUnsignedShort(at + 50)),
                     true,
-                    clientTls(bytes, at + FIXED + 36, at + length));
+                    clientTls(bytes, at + FIXED_BYTES + 36, at + length));
         }
         return new ProxyHeader(length, null, null, true, false);
     }

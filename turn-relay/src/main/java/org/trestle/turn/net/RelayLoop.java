@@ -23,8 +23,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.turn.relay.Neighbours;
 import org.trestle.turn.relay.Relay;
+import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
@@ -37,25 +37,25 @@ final class RelayLoop {
     private static final AttributeKey<TransportAddress> COUNTED = AttributeKey.valueOf(RelayLoop.class, "counted");
 
     /** The maximum number of messages from other event loops that may be queued for this one. */
-    private static final int MOST_GIVEN = 1_024;
+    private static final int MAX_FORWARDED_MESSAGES = 1_024;
 
-    private final AtomicInteger given = new AtomicInteger();
+    private final AtomicInteger forwardedMessages = new AtomicInteger();
     private final IoEventLoop executor;
     private final NetSettings settings;
-    private final Connections connections;
+    private final RelayConnectionLimiter connections;
     private final NetCounters counters = new NetCounters();
-    private final DatagramLoop datagrams;
+    private final DatagramBatcher datagrams;
     private final Relay relay;
     private final long secret;
-    private final Deadlines<Channel> handshakes;
-    private final Deadlines<StreamLeg> unauthenticated;
-    private final Deadlines<DtlsLeg> dtlsHandshakes;
-    private final Deadlines<DtlsLeg> dtlsUnauthenticated;
+    private final DeadlineQueue<Channel> handshakes;
+    private final DeadlineQueue<StreamLeg> unauthenticated;
+    private final DeadlineQueue<DtlsLeg> dtlsHandshakes;
+    private final DeadlineQueue<DtlsLeg> dtlsUnauthenticated;
     private final RecentArrivals<Channel> recentStreams;
     private final RecentArrivals<DtlsLeg> recentDtls;
     private final StreamBuffers buffers;
-    private final LoopSockets sockets;
-    private final Map<InetSocketAddress, UdpClients> udp = new HashMap<>();
+    private final EpollRelaySockets sockets;
+    private final Map<InetSocketAddress, UdpClientListener> udp = new HashMap<>();
     private final Map<InetSocketAddress, Channel> listeners = new HashMap<>();
     private @Nullable TurnTls tls;
 
@@ -64,17 +64,17 @@ final class RelayLoop {
         this.settings = settings;
         this.connections = shared.connections();
         this.secret = shared.random().nextLong();
-        this.datagrams = new DatagramLoop(executor, counters);
-        this.sockets = new LoopSockets(datagrams, settings);
+        this.datagrams = new DatagramBatcher(executor, counters);
+        this.sockets = new EpollRelaySockets(datagrams, settings);
         this.relay =
                 new Relay(index, shared.parts().of(index, sockets, shared.neighbours(), executor), shared.random());
-        sockets.serve(relay);
+        sockets.setRelay(relay);
         this.handshakes =
-                new Deadlines<>(TimeUnit.SECONDS.toNanos(settings.limits().handshakeSeconds()));
+                new DeadlineQueue<>(TimeUnit.SECONDS.toNanos(settings.limits().handshakeSeconds()));
         this.unauthenticated =
-                new Deadlines<>(TimeUnit.SECONDS.toNanos(settings.limits().unauthenticatedSeconds()));
-        this.dtlsHandshakes = new Deadlines<>(handshakes.nanos());
-        this.dtlsUnauthenticated = new Deadlines<>(unauthenticated.nanos());
+                new DeadlineQueue<>(TimeUnit.SECONDS.toNanos(settings.limits().unauthenticatedSeconds()));
+        this.dtlsHandshakes = new DeadlineQueue<>(handshakes.nanos());
+        this.dtlsUnauthenticated = new DeadlineQueue<>(unauthenticated.nanos());
         NetLimits limits = settings.limits();
         this.recentStreams = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops());
         this.recentDtls = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops() / 4);
@@ -83,7 +83,11 @@ final class RelayLoop {
     }
 
     /** The objects that all event loops of a relay share. */
-    record Shared(Connections connections, RelayServer.PartsOfLoop parts, Neighbours neighbours, SecureRandom random) {}
+    record Shared(
+            RelayConnectionLimiter connections,
+            RelayServer.DependencyFactory parts,
+            SiblingRelays neighbours,
+            SecureRandom random) {}
 
     IoEventLoop executor() {
         return executor;
@@ -101,7 +105,7 @@ final class RelayLoop {
         return buffers.used();
     }
 
-    DatagramLoop datagrams() {
+    DatagramBatcher datagrams() {
         return datagrams;
     }
 
@@ -120,13 +124,13 @@ final class RelayLoop {
 
     /** Opens this loop's socket on a shared UDP port and returns the bound address. */
     InetSocketAddress listenUdp(InetSocketAddress address) throws IOException {
-        UdpClients clients = new UdpClients(
+        UdpClientListener clients = new UdpClientListener(
                 datagrams,
                 relay,
                 address,
                 new UdpSocket.Options(true, false, true, false, settings.socketBuffer()),
                 secret);
-        clients.dtls(new DtlsClients(this, clients, secret));
+        clients.dtls(new DtlsListener(this, clients, secret));
         udp.put(clients.localAddress(), clients);
         return clients.localAddress();
     }
@@ -138,7 +142,7 @@ final class RelayLoop {
                 new EpollServerSocketChannel(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET);
         channel.config().setReuseAddress(true);
         channel.config().setReusePort(true);
-        channel.pipeline().addLast(new AcceptTrouble(), new Acceptor(this));
+        channel.pipeline().addLast(new AcceptFailureHandler(), new ClientAcceptor(this));
         ((EventLoop) executor).register(channel);
         Throwable cause = channel.bind(address).cause();
         if (cause != null) {
@@ -164,7 +168,7 @@ final class RelayLoop {
             return 0;
         }
         int ended = relay.endDatagramsTo(TransportAddress.of(listener.address()), why);
-        UdpClients clients = udp.remove(listener.address());
+        UdpClientListener clients = udp.remove(listener.address());
         if (clients != null) {
             clients.close();
         }
@@ -172,9 +176,9 @@ final class RelayLoop {
     }
 
     /** Sets the addresses on which new relayed ports are bound and those that are advertised to clients. */
-    void relayAt(RelayServer.Place place) {
-        sockets.openAt(place.ipv4(), place.ipv6());
-        relay.tell(place.toldIpv4(), place.toldIpv6());
+    void setAddresses(RelayServer.Addresses place) {
+        sockets.setBindAddresses(place.ipv4(), place.ipv6());
+        relay.advertise(place.advertisedIpv4(), place.advertisedIpv6());
     }
 
     /** Serves a newly accepted connection. */
@@ -190,18 +194,13 @@ final class RelayLoop {
     }
 
     /** Serves a connection from a shared port, which has already determined the client's address. */
-    void adopted(Channel channel, RelayServer.Adopted whose) {
-        serve(
-                channel,
-                TransportAddress.of(whose.client()),
-                TransportAddress.of(whose.server()),
-                false,
-                whose.encrypted());
+    void adopted(Channel channel, RelayServer.AdoptedConnection info) {
+        serve(channel, TransportAddress.of(info.client()), TransportAddress.of(info.server()), false, info.encrypted());
     }
 
     private void serve(
             Channel channel, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
-        NetCounters.Count refused = connections.take(client);
+        NetCounters.Count refused = connections.acquire(client);
         if (refused != null) {
             counters.add(refused, 1);
             channel.close();
@@ -216,11 +215,11 @@ final class RelayLoop {
         handshakes.start(channel, System.nanoTime());
         channel.closeFuture().addListener(closed -> closed(channel));
         buffers.watch(channel);
-        channel.pipeline().addLast(new FirstBytes(this, client, server, proxied, encrypted));
+        channel.pipeline().addLast(new TurnProtocolDetector(this, client, server, proxied, encrypted));
         Channel oldest = channel.isOpen() ? recentStreams.add(channel) : null;
         if (oldest != null) {
-            StreamClient stream = oldest.pipeline().get(StreamClient.class);
-            if (stream == null || !stream.leg().isKept()) {
+            TurnStreamDecoder stream = oldest.pipeline().get(TurnStreamDecoder.class);
+            if (stream == null || !stream.leg().isRetained()) {
                 counters.add(NetCounters.Count.DISPLACED, 1);
                 oldest.close();
             }
@@ -230,20 +229,20 @@ final class RelayLoop {
     private void closed(Channel channel) {
         handshakes.stop(channel);
         recentStreams.remove(channel);
-        StreamClient client = channel.pipeline().get(StreamClient.class);
+        TurnStreamDecoder client = channel.pipeline().get(TurnStreamDecoder.class);
         if (client != null) {
             unauthenticated.stop(client.leg());
         }
         TransportAddress counted = channel.attr(COUNTED).getAndSet(null);
         if (counted != null) {
-            connections.giveBack(counted);
+            connections.release(counted);
             counters.add(NetCounters.Count.CONNECTIONS_NOW, -1);
         }
     }
 
     /** Counts a DTLS client. Returns null on success, or the counter for the refusal if a limit is reached. */
-    NetCounters.@Nullable Count countedDtls(TransportAddress client) {
-        NetCounters.Count refused = connections.take(client);
+    NetCounters.@Nullable Count admitDtls(TransportAddress client) {
+        NetCounters.Count refused = connections.acquire(client);
         if (refused == null) {
             counters.add(NetCounters.Count.CONNECTIONS_ACCEPTED, 1);
             counters.add(NetCounters.Count.CONNECTIONS_NOW, 1);
@@ -254,7 +253,7 @@ final class RelayLoop {
     void handshakeBegins(DtlsLeg leg) {
         dtlsHandshakes.start(leg, System.nanoTime());
         DtlsLeg oldest = recentDtls.add(leg);
-        if (oldest != null && !oldest.isKept()) {
+        if (oldest != null && !oldest.isRetained()) {
             counters.add(NetCounters.Count.DISPLACED, 1);
             oldest.close();
         }
@@ -273,7 +272,7 @@ final class RelayLoop {
         recentDtls.remove(leg);
         dtlsHandshakes.stop(leg);
         dtlsUnauthenticated.stop(leg);
-        connections.giveBack(leg.fiveTuple().client());
+        connections.release(leg.fiveTuple().client());
         counters.add(NetCounters.Count.CONNECTIONS_NOW, -1);
     }
 
@@ -298,24 +297,24 @@ final class RelayLoop {
      * Reserves queue space for a message from another event loop. If this returns false, the message is dropped, as it
      * could be on the network. Thread-safe.
      */
-    boolean mayTake() {
-        if (given.incrementAndGet() <= MOST_GIVEN) {
+    boolean tryReserveForwardSlot() {
+        if (forwardedMessages.incrementAndGet() <= MAX_FORWARDED_MESSAGES) {
             return true;
         }
-        given.decrementAndGet();
+        forwardedMessages.decrementAndGet();
         return false;
     }
 
     /** Releases the queue space of a message from another event loop. */
-    void taken() {
-        given.decrementAndGet();
+    void releaseForwardSlot() {
+        forwardedMessages.decrementAndGet();
     }
 
     /** Closes a connection after an error. Other connections are unaffected. */
     static void failed(Channel channel, Throwable cause) {
         // Netty's decoder wraps a peer's TLS errors, which makes them look like internal errors.
-        boolean ofThePeer = cause instanceof DecoderException && cause.getCause() instanceof SSLException;
-        if (!ofThePeer && (cause instanceof RuntimeException || cause instanceof Error)) {
+        boolean causedByPeer = cause instanceof DecoderException && cause.getCause() instanceof SSLException;
+        if (!causedByPeer && (cause instanceof RuntimeException || cause instanceof Error)) {
             LOG.error("connection={} closed after an unexpected failure", channel.id(), cause);
         } else {
             LOG.debug("connection={} closed: {}", channel.id(), cause.toString());
@@ -338,14 +337,14 @@ final class RelayLoop {
         relay.tick();
         long now = System.nanoTime();
         for (Channel channel : handshakes.expired(now)) {
-            if (channel.isActive() && channel.pipeline().get(FirstBytes.class) != null) {
+            if (channel.isActive() && channel.pipeline().get(TurnProtocolDetector.class) != null) {
                 counters.add(NetCounters.Count.HANDSHAKE_TOO_SLOW, 1);
                 channel.close();
             }
         }
         tickDtls(now);
         for (StreamLeg leg : unauthenticated.expired(now)) {
-            if (!leg.isKept()) {
+            if (!leg.isRetained()) {
                 counters.add(NetCounters.Count.UNAUTHENTICATED_TOO_LONG, 1);
                 leg.close();
             }
@@ -357,9 +356,9 @@ final class RelayLoop {
             counters.add(NetCounters.Count.HANDSHAKE_TOO_SLOW, 1);
             leg.close();
         }
-        dtlsHandshakes.all().forEach(DtlsLeg::waits);
+        dtlsHandshakes.all().forEach(DtlsLeg::retransmit);
         for (DtlsLeg leg : dtlsUnauthenticated.expired(now)) {
-            if (!leg.isKept()) {
+            if (!leg.isRetained()) {
                 counters.add(NetCounters.Count.UNAUTHENTICATED_TOO_LONG, 1);
                 leg.close();
             }
@@ -371,7 +370,7 @@ final class RelayLoop {
         listeners.values().forEach(Channel::close);
         relay.close(why);
         datagrams.sendAll();
-        udp.values().forEach(UdpClients::close);
+        udp.values().forEach(UdpClientListener::close);
     }
 
     /** Returns an empty buffer for a message of {@code size} bytes, with headroom and room for padding. */

@@ -26,10 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.relay.Neighbours;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelaySockets;
+import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
@@ -41,21 +41,21 @@ public final class RelayServer {
 
     /** Creates the dependencies of the relay of one event loop. */
     @FunctionalInterface
-    public interface PartsOfLoop {
+    public interface DependencyFactory {
         /**
          * @param loop the index of the event loop, starting at 0
-         * @param sockets the peer-facing sockets, for {@link Relay.Parts#sockets()}
-         * @param neighbours the value for {@link Relay.Parts#neighbours()}
+         * @param sockets the peer-facing sockets, for {@link Relay.Dependencies#sockets()}
+         * @param neighbours the value for {@link Relay.Dependencies#neighbours()}
          */
-        Relay.Parts of(int loop, RelaySockets sockets, Neighbours neighbours, IoEventLoop executor);
+        Relay.Dependencies of(int loop, RelaySockets sockets, SiblingRelays neighbours, IoEventLoop executor);
     }
 
     private final EventLoopGroup group;
     private final List<RelayLoop> loops;
-    private final Connections connections;
+    private final RelayConnectionLimiter connections;
     private final List<NetSettings.Listener> listeners = new CopyOnWriteArrayList<>();
 
-    private RelayServer(EventLoopGroup group, List<RelayLoop> loops, Connections connections) {
+    private RelayServer(EventLoopGroup group, List<RelayLoop> loops, RelayConnectionLimiter connections) {
         this.group = group;
         this.loops = loops;
         this.connections = connections;
@@ -68,14 +68,15 @@ public final class RelayServer {
      * @return a stage that fails with an {@link IOException} that names the port and the reason if a port cannot be
      *     bound; nothing is left open in that case
      */
-    public static CompletionStage<RelayServer> start(NetSettings settings, @Nullable TurnTls tls, PartsOfLoop parts) {
-        if (!DatagramCalls.available()) {
-            return CompletableFuture.failedFuture(new IOException(DatagramCalls.missing()));
+    public static CompletionStage<RelayServer> start(
+            NetSettings settings, @Nullable TurnTls tls, DependencyFactory parts) {
+        if (!DatagramSyscalls.available()) {
+            return CompletableFuture.failedFuture(new IOException(DatagramSyscalls.unavailableMessage()));
         }
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(
                 settings.loops(), new DefaultThreadFactory("turn", true), EpollIoHandler.newFactory());
-        Connections connections = new Connections(settings.limits(), System::nanoTime);
-        Passing passing = new Passing();
+        RelayConnectionLimiter connections = new RelayConnectionLimiter(settings.limits(), System::nanoTime);
+        CrossLoopForwarder passing = new CrossLoopForwarder();
         RelayLoop.Shared shared = new RelayLoop.Shared(connections, parts, passing, new SecureRandom());
         List<CompletableFuture<RelayLoop>> made = new ArrayList<>();
         for (int i = 0; i < settings.loops(); i++) {
@@ -93,7 +94,7 @@ public final class RelayServer {
                 .thenCompose(all -> {
                     List<RelayLoop> loops = new ArrayList<>();
                     made.forEach(loop -> loop.thenAccept(loops::add));
-                    passing.among(loops);
+                    passing.setLoops(loops);
                     return new RelayServer(group, List.copyOf(loops), connections).listen(settings.listeners());
                 })
                 .whenComplete((server, failure) -> {
@@ -115,11 +116,11 @@ public final class RelayServer {
      * The addresses on which relayed ports are bound, and the addresses advertised to clients. An address is null if
      * its family is unavailable. The ports of the advertised addresses are ignored.
      */
-    public record Place(
+    public record Addresses(
             @Nullable InetAddress ipv4,
             @Nullable InetAddress ipv6,
-            @Nullable TransportAddress toldIpv4,
-            @Nullable TransportAddress toldIpv6) {}
+            @Nullable TransportAddress advertisedIpv4,
+            @Nullable TransportAddress advertisedIpv6) {}
 
     /**
      * Changes the addresses of the running relay. Allocations are kept, except those of clients that send datagrams to
@@ -129,14 +130,14 @@ public final class RelayServer {
      * @return the number of allocations that ended; fails with an {@link IOException} like {@link #start}, in which
      *     case the addresses are unchanged
      */
-    public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Place place, String why) {
+    public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Addresses addresses, String why) {
         Set<NetSettings.Listener> before = Set.copyOf(listeners);
         List<NetSettings.Listener> more =
                 wanted.stream().filter(listener -> !before.contains(listener)).toList();
         return listen(more)
                 .handle((opened, failure) -> {
                     if (failure == null) {
-                        return onEach(loop -> loop.relayAt(place))
+                        return onEach(loop -> loop.setAddresses(addresses))
                                 .thenCompose(there -> close(listener -> !wanted.contains(listener), why));
                     }
                     return close(listener -> !before.contains(listener), why)
@@ -174,13 +175,13 @@ public final class RelayServer {
                                 : loop.listenTcp(listener.address());
                         return new NetSettings.Listener(listener.kind(), address);
                     } catch (IOException e) {
-                        throw new CompletionException(cannot(listener, e));
+                        throw new CompletionException(bindFailure(listener, e));
                     }
                 },
                 loop.executor());
     }
 
-    private static BindException cannot(NetSettings.Listener listener, IOException cause) {
+    private static BindException bindFailure(NetSettings.Listener listener, IOException cause) {
         BindException exception = new BindException("the relay cannot listen on " + listener.kind() + " "
                 + listener.address().getAddress().getHostAddress() + " port "
                 + listener.address().getPort() + ": " + cause.getMessage());
@@ -234,7 +235,7 @@ public final class RelayServer {
      * shared with HTTPS or XMPP, and applies to the plaintext if TLS is used.
      */
     public static @Nullable Boolean beginsLikeTurn(ByteBuf bytes) {
-        return FirstBytes.beginsLikeStun(bytes);
+        return TurnProtocolDetector.beginsLikeStun(bytes);
     }
 
     /**
@@ -244,7 +245,7 @@ public final class RelayServer {
      * @param client the client's address, taken from the PROXY header if there was one
      * @param server the address to which the client connected
      */
-    public record Adopted(boolean encrypted, InetSocketAddress client, InetSocketAddress server) {}
+    public record AdoptedConnection(boolean encrypted, InetSocketAddress client, InetSocketAddress server) {}
 
     /**
      * Takes over a connection that another port has accepted. The caller must have removed its handlers, except those
@@ -255,12 +256,12 @@ public final class RelayServer {
      *
      * @return a stage that completes when the relay's handlers are installed
      */
-    public CompletionStage<Void> adopt(Channel channel, Adopted whose) {
+    public CompletionStage<Void> adopt(Channel channel, AdoptedConnection info) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         for (RelayLoop loop : loops) {
             if (loop.executor() == channel.eventLoop()) {
                 loop.executor().execute(() -> {
-                    loop.adopted(channel, whose);
+                    loop.adopted(channel, info);
                     done.complete(null);
                 });
                 return done;
@@ -272,7 +273,7 @@ public final class RelayServer {
                         .register(channel)
                         .addListener(there -> {
                             if (there.isSuccess()) {
-                                loop.adopted(channel, whose);
+                                loop.adopted(channel, info);
                                 done.complete(null);
                             } else {
                                 channel.close();

@@ -75,7 +75,7 @@ final class StreamBuffers {
     final class Tracker extends ChannelDuplexHandler {
         private final Channel channel;
         private @Nullable DecoderBuffer records;
-        private @Nullable StreamClient client;
+        private @Nullable TurnStreamDecoder client;
         private @Nullable ChannelHandlerContext context;
         private long charged;
         private boolean backlog;
@@ -91,7 +91,7 @@ final class StreamBuffers {
             tls.setCumulator(records);
         }
 
-        void watch(StreamClient stream) {
+        void watch(TurnStreamDecoder stream) {
             client = stream;
         }
 
@@ -104,8 +104,8 @@ final class StreamBuffers {
 
         private boolean isAuthenticated() {
             return client == null
-                    ? channel.pipeline().get(Splice.class) != null
-                    : client.leg().isKept();
+                    ? channel.pipeline().get(SpliceHandler.class) != null
+                    : client.leg().isRetained();
         }
 
         @Override

@@ -12,18 +12,18 @@ import org.trestle.turn.relay.PeerConnection;
  * One client's TCP or TLS connection. Outgoing messages are batched and written once per loop iteration. The write
  * queue is bounded, so a client that does not read loses messages.
  */
-final class StreamLeg extends ClientLeg implements Passing.Passable {
+final class StreamLeg extends ClientLeg implements CrossLoopForwarder.ForwardableLeg {
 
-    private static final int FIRST_BYTES = 4_096;
+    private static final int INITIAL_BUFFER_BYTES = 4_096;
 
     private final Channel channel;
-    private final DatagramLoop loop;
+    private final DatagramBatcher loop;
     private final int limit;
-    private @Nullable ByteBuf waiting;
-    private Passing.@Nullable Passed elsewhere;
+    private @Nullable ByteBuf pending;
+    private CrossLoopForwarder.@Nullable ProxyLeg forwardTo;
     private boolean kept;
 
-    StreamLeg(FiveTuple fiveTuple, Channel channel, DatagramLoop loop, int limit) {
+    StreamLeg(FiveTuple fiveTuple, Channel channel, DatagramBatcher loop, int limit) {
         super(fiveTuple);
         this.channel = channel;
         this.loop = loop;
@@ -31,29 +31,29 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
     }
 
     /** Returns whether the leg has an allocation or is spliced to a peer's connection. */
-    boolean isKept() {
+    boolean isRetained() {
         return kept;
     }
 
     /** Returns the proxy leg on another event loop that receives this leg's messages, or null. */
-    Passing.@Nullable Passed elsewhere() {
-        return elsewhere;
+    CrossLoopForwarder.@Nullable ProxyLeg forwardTo() {
+        return forwardTo;
     }
 
     @Override
-    public Executor home() {
+    public Executor eventLoop() {
         return channel.eventLoop();
     }
 
     @Override
-    public void follow(Passing.@Nullable Passed leg) {
-        elsewhere = leg;
+    public void setForwardTarget(CrossLoopForwarder.@Nullable ProxyLeg leg) {
+        forwardTo = leg;
     }
 
     @Override
     public void send(ByteBuf message) {
         int size = message.readableBytes();
-        ByteBuf before = waiting;
+        ByteBuf before = pending;
         int held = before == null ? 0 : before.readableBytes();
         if (!channel.isActive() || held + size > room()) {
             loop.counters().add(NetCounters.Count.DROPPED_SLOW_CLIENT, 1);
@@ -61,8 +61,8 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
             return;
         }
         if (before == null) {
-            before = channel.alloc().directBuffer(Math.max(FIRST_BYTES, size), limit);
-            waiting = before;
+            before = channel.alloc().directBuffer(Math.max(INITIAL_BUFFER_BYTES, size), limit);
+            pending = before;
             loop.dirty(this);
         }
         before.writeBytes(message);
@@ -75,9 +75,9 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
 
     /** Writes the queued messages. */
     void flush() {
-        ByteBuf bytes = waiting;
+        ByteBuf bytes = pending;
         if (bytes != null) {
-            waiting = null;
+            pending = null;
             channel.writeAndFlush(bytes, channel.voidPromise());
         }
     }
@@ -89,20 +89,20 @@ final class StreamLeg extends ClientLeg implements Passing.Passable {
     }
 
     @Override
-    public void kept() {
+    public void retained() {
         kept = true;
     }
 
     @Override
     public void released() {
         kept = false;
-        channel.pipeline().fireUserEventTriggered(StreamClient.RELEASED);
+        channel.pipeline().fireUserEventTriggered(TurnStreamDecoder.RELEASED);
     }
 
     @Override
     public void splice(PeerConnection peer) {
         flush();
         kept = true;
-        Splice.join(channel, (TcpPeer) peer);
+        SpliceHandler.join(channel, (TcpPeer) peer);
     }
 }

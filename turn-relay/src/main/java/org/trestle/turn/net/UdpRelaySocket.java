@@ -13,14 +13,14 @@ import org.trestle.turn.stun.TransportAddress;
 final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
     /** The size of the cache of converted peer addresses, a power of two. */
-    private static final int REMEMBERED = 8;
+    private static final int ADDRESS_CACHE_SIZE = 8;
 
     private final Relay relay;
     private final UdpSocket socket;
-    private final @Nullable InetSocketAddress[] peers = new InetSocketAddress[REMEMBERED];
-    private final @Nullable TransportAddress[] addresses = new TransportAddress[REMEMBERED];
+    private final @Nullable InetSocketAddress[] peers = new InetSocketAddress[ADDRESS_CACHE_SIZE];
+    private final @Nullable TransportAddress[] addresses = new TransportAddress[ADDRESS_CACHE_SIZE];
 
-    UdpRelaySocket(DatagramLoop loop, Relay relay, InetSocketAddress local, UdpSocket.Options options)
+    UdpRelaySocket(DatagramBatcher loop, Relay relay, InetSocketAddress local, UdpSocket.Options options)
             throws IOException {
         super(local.getPort());
         this.relay = relay;
@@ -48,7 +48,7 @@ final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
     }
 
     private TransportAddress address(InetSocketAddress peer) {
-        int place = System.identityHashCode(peer) & REMEMBERED - 1;
+        int place = System.identityHashCode(peer) & ADDRESS_CACHE_SIZE - 1;
         TransportAddress known = addresses[place];
         if (peers[place] == peer && known != null) {
             return known;

@@ -47,31 +47,33 @@ public final class UdpSocket implements EpollIoHandle {
     private static final int PMTUDISC_OMIT = 5;
     private static final int IPV6_V6ONLY = 26;
 
-    private final DatagramLoop loop;
+    private final DatagramBatcher loop;
     private final LinuxSocket socket;
     private final boolean ipv6;
     private final ByteBuf view;
-    private final Reception reception;
-    private final @Nullable PeerErrors errors;
+    private final UdpSocketReader reader;
+    private final @Nullable IcmpErrorReader errors;
     private @Nullable IoRegistration registration;
-    private int first = Outbox.NONE;
-    private int last = Outbox.NONE;
-    private final RunLimit runs;
+    private int first = DatagramSendQueue.NONE;
+    private int last = DatagramSendQueue.NONE;
+    private final UdpGsoPolicy runs;
     private int discovery = PMTUDISC_WANT;
     private boolean closed;
 
-    private UdpSocket(DatagramLoop loop, LinuxSocket socket, Options options, boolean ipv6, Receiver receiver)
+    private UdpSocket(DatagramBatcher loop, LinuxSocket socket, Options options, boolean ipv6, Receiver receiver)
             throws IOException {
         this.loop = loop;
         this.socket = socket;
         this.ipv6 = ipv6;
-        this.runs = new RunLimit(options.runs());
+        this.runs = new UdpGsoPolicy(options.runs());
         this.view = loop.memory().bytes();
-        this.reception = new Reception(loop, socket, ipv6, options, receiver);
+        this.reader = new UdpSocketReader(loop, socket, ipv6, options, receiver);
         if (!ipv6) {
             clearDontFragment();
         }
-        this.errors = options.errors() && ErrorQueue.available() ? PeerErrors.of(loop, socket, ipv6, receiver) : null;
+        this.errors = options.errors() && IcmpErrorQueue.available()
+                ? IcmpErrorReader.of(loop, socket, ipv6, receiver)
+                : null;
     }
 
     /**
@@ -86,7 +88,7 @@ public final class UdpSocket implements EpollIoHandle {
     public record Options(boolean shared, boolean headroom, boolean runs, boolean errors, int buffer) {}
 
     /** Opens and binds a socket and starts receiving. */
-    public static UdpSocket open(DatagramLoop loop, InetSocketAddress local, Options options, Receiver receiver)
+    public static UdpSocket open(DatagramBatcher loop, InetSocketAddress local, Options options, Receiver receiver)
             throws IOException {
         boolean ipv6 = local.getAddress() instanceof Inet6Address;
         LinuxSocket socket = LinuxSocket.newSocketDgram(ipv6 ? SocketProtocolFamily.INET6 : SocketProtocolFamily.INET);
@@ -134,17 +136,17 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /** Returns the policy for sending with segmentation offload. */
-    RunLimit runs() {
+    UdpGsoPolicy runs() {
         return runs;
     }
 
     /** Returns whether the kernel currently coalesces received datagrams. */
     boolean coalesces() {
-        return reception.coalesces();
+        return reader.coalesces();
     }
 
     /** Returns whether a send can fail with the ICMP error of an earlier datagram. */
-    boolean hearsErrors() {
+    boolean receivesIcmpErrors() {
         return errors != null;
     }
 
@@ -164,7 +166,7 @@ public final class UdpSocket implements EpollIoHandle {
             return;
         }
         ByteBuf bytes = datagram.hasMemoryAddress() ? datagram : direct(datagram);
-        Outbox outbox = loop.outbox();
+        DatagramSendQueue outbox = loop.outbox();
         if (outbox.isFull()) {
             loop.sendAll();
         }
@@ -175,7 +177,7 @@ public final class UdpSocket implements EpollIoHandle {
                 high,
                 low,
                 port);
-        if (first == Outbox.NONE) {
+        if (first == DatagramSendQueue.NONE) {
             first = entry;
             loop.dirty(this);
         } else {
@@ -206,7 +208,7 @@ public final class UdpSocket implements EpollIoHandle {
         try {
             socket.setIntOpt(SOL_IP, IP_MTU_DISCOVER, PMTUDISC_OMIT);
             discovery = PMTUDISC_OMIT;
-        } catch (IOException kernelDoesNotKnowIt) {
+        } catch (IOException unsupported) {
             discovery = PMTUDISC_WANT;
         }
     }
@@ -232,10 +234,10 @@ public final class UdpSocket implements EpollIoHandle {
         return copy;
     }
 
-    int takeWaiting() {
+    int takeQueued() {
         int entry = first;
-        first = Outbox.NONE;
-        last = Outbox.NONE;
+        first = DatagramSendQueue.NONE;
+        last = DatagramSendQueue.NONE;
         return entry;
     }
 
@@ -251,7 +253,7 @@ public final class UdpSocket implements EpollIoHandle {
             errors.read();
         }
         if (ops.contains(EpollIoOps.EPOLLIN) || ops.contains(EpollIoOps.EPOLLERR)) {
-            reception.read();
+            reader.read();
         }
     }
 

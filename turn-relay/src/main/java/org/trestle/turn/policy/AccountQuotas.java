@@ -5,22 +5,22 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.relay.AddressCounts;
-import org.trestle.turn.relay.Bandwidth;
-import org.trestle.turn.relay.Quotas;
-import org.trestle.turn.relay.Refusal;
+import org.trestle.turn.relay.BandwidthLimiter;
+import org.trestle.turn.relay.PerAddressLimiter;
+import org.trestle.turn.relay.RelayQuotas;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Enforces the allocation and bandwidth quotas of accounts and client addresses. An entry exists only while its account
  * or address has an allocation. Thread-safe.
  */
-public final class AccountQuotas implements Quotas {
+public final class AccountQuotas implements RelayQuotas {
     private final Limits limits;
     private final AtomicInteger total = new AtomicInteger();
     private final Map<String, Account> accounts = new ConcurrentHashMap<>();
-    private final AddressCounts perAddress;
-    private final @Nullable Bandwidth totalBandwidth;
+    private final PerAddressLimiter perAddress;
+    private final @Nullable BandwidthLimiter totalBandwidth;
 
     /**
      * The quota limits.
@@ -42,7 +42,7 @@ public final class AccountQuotas implements Quotas {
     }
 
     /** The immutable usage of one account. A change replaces the record. */
-    private record Account(int allocations, @Nullable Bandwidth bandwidth) {
+    private record Account(int allocations, @Nullable BandwidthLimiter bandwidth) {
         Account with(int number) {
             return new Account(number, bandwidth);
         }
@@ -50,51 +50,51 @@ public final class AccountQuotas implements Quotas {
 
     public AccountQuotas(Limits limits) {
         this.limits = limits;
-        this.perAddress = new AddressCounts(limits.perAddress());
-        this.totalBandwidth = Bandwidth.of(limits.bytes());
+        this.perAddress = new PerAddressLimiter(limits.perAddress());
+        this.totalBandwidth = BandwidthLimiter.of(limits.bytes());
     }
 
     @Override
-    public @Nullable Refusal take(String account, TransportAddress client) {
+    public @Nullable RelayRefusal acquire(String account, TransportAddress client) {
         if (total.incrementAndGet() > limits.allocations()) {
             total.decrementAndGet();
-            return Refusal.TOTAL_QUOTA;
+            return RelayRefusal.TOTAL_QUOTA;
         }
-        if (!perAddress.take(client)) {
+        if (!perAddress.tryAcquire(client)) {
             total.decrementAndGet();
-            return Refusal.ADDRESS_QUOTA;
+            return RelayRefusal.ADDRESS_QUOTA;
         }
-        boolean[] taken = new boolean[1];
+        boolean[] acquired = new boolean[1];
         accounts.compute(account, (name, before) -> {
-            Account now = before == null ? new Account(0, Bandwidth.of(limits.bytesPerAccount())) : before;
-            taken[0] = now.allocations() < limits.perAccount();
-            return taken[0] ? now.with(now.allocations() + 1) : before;
+            Account now = before == null ? new Account(0, BandwidthLimiter.of(limits.bytesPerAccount())) : before;
+            acquired[0] = now.allocations() < limits.perAccount();
+            return acquired[0] ? now.with(now.allocations() + 1) : before;
         });
-        if (!taken[0]) {
-            perAddress.giveBack(client);
+        if (!acquired[0]) {
+            perAddress.release(client);
             total.decrementAndGet();
-            return Refusal.USER_QUOTA;
+            return RelayRefusal.USER_QUOTA;
         }
         return null;
     }
 
     @Override
-    public void giveBack(String account, TransportAddress client) {
+    public void release(String account, TransportAddress client) {
         accounts.computeIfPresent(account, (name, before) -> {
             total.decrementAndGet();
-            perAddress.giveBack(client);
+            perAddress.release(client);
             return before.allocations() > 1 ? before.with(before.allocations() - 1) : null;
         });
     }
 
     @Override
-    public @Nullable Bandwidth bandwidth(String account) {
+    public @Nullable BandwidthLimiter bandwidth(String account) {
         Account known = accounts.get(account);
         return known == null ? null : known.bandwidth();
     }
 
     @Override
-    public @Nullable Bandwidth totalBandwidth() {
+    public @Nullable BandwidthLimiter totalBandwidth() {
         return totalBandwidth;
     }
 
@@ -109,7 +109,7 @@ public final class AccountQuotas implements Quotas {
     }
 
     /** Returns the maximum number of allocations. */
-    public int most() {
+    public int maxAllocations() {
         return limits.allocations();
     }
 

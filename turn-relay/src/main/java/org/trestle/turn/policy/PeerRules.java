@@ -25,23 +25,23 @@ import org.trestle.turn.stun.TransportAddress;
  */
 public final class PeerRules implements PeerPolicy {
     private final Settings settings;
-    private volatile List<Network> own;
-    private volatile Place place;
+    private volatile List<IpNetwork> own;
+    private volatile LocalEndpoints local;
     private final Supplier<? extends Collection<RelayedPorts>> relays;
 
     /**
      * The configuration of the rules.
      *
      * @param loopback whether loopback peers are allowed, except on the {@code listening} ports
-     * @param own this host's local and public addresses, until {@link #machineHas} changes them
-     * @param relayed the local and public addresses of the relayed ports, until {@link #relayHas} changes them
-     * @param listening the ports of this host's own services, until {@link #relayHas} changes them
+     * @param own this host's local and public addresses, until {@link #setHostAddresses} changes them
+     * @param relayed the local and public addresses of the relayed ports, until {@link #setRelayEndpoints} changes them
+     * @param listening the ports of this host's own services, until {@link #setRelayEndpoints} changes them
      * @param held the ports of the range that the relay currently holds, and their use; any other port may belong to
      *     another process
      */
     public record Settings(
-            List<Network> allow,
-            List<Network> deny,
+            List<IpNetwork> allow,
+            List<IpNetwork> deny,
             boolean loopback,
             Set<InetAddress> own,
             Set<InetAddress> relayed,
@@ -57,10 +57,10 @@ public final class PeerRules implements PeerPolicy {
     }
 
     /** The addresses of this relay's relayed ports, and the ports of this host's own services. */
-    private record Place(List<Network> relayed, boolean onLoopback, Set<Integer> listening) {
-        static Place of(Set<InetAddress> relayed, Set<Integer> listening) {
+    private record LocalEndpoints(List<IpNetwork> relayed, boolean onLoopback, Set<Integer> listening) {
+        static LocalEndpoints of(Set<InetAddress> relayed, Set<Integer> listening) {
             boolean onLoopback = !relayed.isEmpty() && relayed.stream().allMatch(InetAddress::isLoopbackAddress);
-            return new Place(hosts(relayed), onLoopback, Set.copyOf(listening));
+            return new LocalEndpoints(hosts(relayed), onLoopback, Set.copyOf(listening));
         }
     }
 
@@ -69,58 +69,58 @@ public final class PeerRules implements PeerPolicy {
         this.settings = settings;
         this.relays = relays;
         this.own = hosts(settings.own());
-        this.place = Place.of(settings.relayed(), settings.listening());
+        this.local = LocalEndpoints.of(settings.relayed(), settings.listening());
     }
 
     /** Sets this host's local and public addresses. */
-    public void machineHas(Set<InetAddress> addresses) {
+    public void setHostAddresses(Set<InetAddress> addresses) {
         own = hosts(addresses);
     }
 
     /** Sets the addresses of the relayed ports and the ports of this host's own services. */
-    public void relayHas(Set<InetAddress> relayed, Set<Integer> listening) {
-        place = Place.of(relayed, listening);
+    public void setRelayEndpoints(Set<InetAddress> relayed, Set<Integer> listening) {
+        local = LocalEndpoints.of(relayed, listening);
     }
 
-    private static List<Network> hosts(Set<InetAddress> addresses) {
+    private static List<IpNetwork> hosts(Set<InetAddress> addresses) {
         return addresses.stream()
                 .filter(address -> !address.isAnyLocalAddress())
                 .map(PeerRules::host)
                 .toList();
     }
 
-    private static Network host(InetAddress address) {
-        return Network.of(address, address.getAddress().length * 8);
+    private static IpNetwork host(InetAddress address) {
+        return IpNetwork.of(address, address.getAddress().length * 8);
     }
 
     @Override
-    public @Nullable String refuses(long high, long low, int port, boolean tcp) {
-        String refusal = refusesThis(high, low, port, tcp);
-        long carried = EmbeddedIpv4.of(high, low);
-        if (refusal != null || carried == EmbeddedIpv4.NONE) {
+    public @Nullable String denialReason(long high, long low, int port, boolean tcp) {
+        String refusal = checkAddress(high, low, port, tcp);
+        long embedded = EmbeddedIpv4.of(high, low);
+        if (refusal != null || embedded == EmbeddedIpv4.NONE) {
             return refusal;
         }
-        String inner = refusesThis(0, carried, port, tcp);
+        String inner = checkAddress(0, embedded, port, tcp);
         return inner == null ? null : inner + ", which is embedded in the IPv6 address";
     }
 
-    private @Nullable String refusesThis(long high, long low, int port, boolean tcp) {
-        Network never = first(SpecialRanges.NEVER, high, low);
+    private @Nullable String checkAddress(long high, long low, int port, boolean tcp) {
+        IpNetwork never = first(SpecialRanges.NEVER, high, low);
         if (never != null) {
             return "not a unicast host address, in " + never;
         }
-        Network denied = first(settings.deny(), high, low);
+        IpNetwork denied = first(settings.deny(), high, low);
         if (denied != null) {
             return "denied by trestle.turn.peers.deny " + denied;
         }
         boolean loopback = first(SpecialRanges.LOOPBACK, high, low) != null;
         if (loopback
                 && settings.loopback()
-                && (port == ANY_PORT || !place.listening().contains(port))) {
+                && (port == ANY_PORT || !local.listening().contains(port))) {
             return null;
         }
         boolean isOwn = first(own, high, low) != null;
-        if (isOwn ? isHeld(high, low, port, tcp) : (!loopback || place.onLoopback()) && isRelayed(high, low, port)) {
+        if (isOwn ? isHeld(high, low, port, tcp) : (!loopback || local.onLoopback()) && isRelayed(high, low, port)) {
             return null;
         }
         if (isOwn || loopback) {
@@ -135,7 +135,7 @@ public final class PeerRules implements PeerPolicy {
             return "port " + port + " of another relay's host, which is not a relayed port (trestle.turn.peers.allow "
                     + "opens networks)";
         }
-        Network special = first(SpecialRanges.ALL, high, low);
+        IpNetwork special = first(SpecialRanges.ALL, high, low);
         return special == null
                 ? null
                 : "special-purpose network " + special + " (trestle.turn.peers.allow opens networks)";
@@ -143,7 +143,7 @@ public final class PeerRules implements PeerPolicy {
 
     private boolean isHeld(long high, long low, int port, boolean tcp) {
         AddressFamily family = TransportAddress.isIpv4(high, low) ? AddressFamily.IPV4 : AddressFamily.IPV6;
-        return first(place.relayed(), high, low) != null
+        return first(local.relayed(), high, low) != null
                 && (port == ANY_PORT || settings.held().holds(port, family, tcp));
     }
 
@@ -153,15 +153,15 @@ public final class PeerRules implements PeerPolicy {
      */
     private boolean isRelayed(long high, long low, int port) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low) && relay.has(port))
-                && !place.listening().contains(port);
+                && !local.listening().contains(port);
     }
 
     private boolean isRelay(long high, long low) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low));
     }
 
-    private static @Nullable Network first(List<Network> ranges, long high, long low) {
-        for (Network range : ranges) {
+    private static @Nullable IpNetwork first(List<IpNetwork> ranges, long high, long low) {
+        for (IpNetwork range : ranges) {
             if (range.contains(high, low)) {
                 return range;
             }
@@ -171,16 +171,16 @@ public final class PeerRules implements PeerPolicy {
 
     @Override
     public boolean dependsOnPort(long high, long low) {
-        long carried = EmbeddedIpv4.of(high, low);
-        return dependsOnPortOfThis(high, low) || (carried != EmbeddedIpv4.NONE && dependsOnPortOfThis(0, carried));
+        long embedded = EmbeddedIpv4.of(high, low);
+        return addressDependsOnPort(high, low) || (embedded != EmbeddedIpv4.NONE && addressDependsOnPort(0, embedded));
     }
 
     @Override
-    public long changes() {
+    public long version() {
         return settings.held().releases();
     }
 
-    private boolean dependsOnPortOfThis(long high, long low) {
+    private boolean addressDependsOnPort(long high, long low) {
         return first(own, high, low) != null || first(SpecialRanges.LOOPBACK, high, low) != null || isRelay(high, low);
     }
 }

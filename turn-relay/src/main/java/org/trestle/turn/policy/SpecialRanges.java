@@ -9,18 +9,18 @@ import java.util.List;
  */
 final class SpecialRanges {
     /** The loopback networks. */
-    static final List<Network> LOOPBACK = List.of(Network.of("127.0.0.0/8"), Network.of("::1/128"));
+    static final List<IpNetwork> LOOPBACK = List.of(IpNetwork.of("127.0.0.0/8"), IpNetwork.of("::1/128"));
 
     /**
      * The networks that no setting can allow. They identify no single host, and some kernels treat the unspecified
      * addresses as the local host.
      */
-    static final List<Network> NEVER = List.of(
-            Network.of("0.0.0.0/8"),
-            Network.of("224.0.0.0/4"),
-            Network.of("255.255.255.255/32"),
-            Network.of("::/128"),
-            Network.of("ff00::/8"));
+    static final List<IpNetwork> NEVER = List.of(
+            IpNetwork.of("0.0.0.0/8"),
+            IpNetwork.of("224.0.0.0/4"),
+            IpNetwork.of("255.255.255.255/32"),
+            IpNetwork.of("::/128"),
+            IpNetwork.of("ff00::/8"));
 
     private static final String[] IPV4 = {
         "0.0.0.0/8",
@@ -67,16 +67,16 @@ final class SpecialRanges {
     };
 
     /** The unspecified address and all IPv4-compatible ones (RFC 4291 2.5.5.1): ::a.b.c.d. */
-    private static final Network COMPATIBLE = new Network("::/96", 0, 0, 96);
+    private static final IpNetwork COMPATIBLE = new IpNetwork("::/96", 0, 0, 96);
 
-    static final List<Network> ALL = all();
+    static final List<IpNetwork> ALL = all();
 
     private SpecialRanges() {}
 
-    private static List<Network> all() {
-        var ranges = new java.util.ArrayList<Network>();
-        Arrays.stream(IPV4).map(Network::of).forEach(ranges::add);
-        Arrays.stream(IPV6).map(Network::of).forEach(ranges::add);
+    private static List<IpNetwork> all() {
+        var ranges = new java.util.ArrayList<IpNetwork>();
+        Arrays.stream(IPV4).map(IpNetwork::of).forEach(ranges::add);
+        Arrays.stream(IPV6).map(IpNetwork::of).forEach(ranges::add);
         ranges.add(COMPATIBLE);
         return List.copyOf(ranges);
     }

@@ -21,14 +21,14 @@ public final class AllocationProbe {
      * @param roundTripMillis the round-trip time of one request; -1 if the relay did not answer
      * @param mapped this host's server-reflexive address; null if the relay did not report it
      * @param code the error code with which the relay refused; 0 if it did not refuse
-     * @param words a one-line description for the operator
+     * @param message a one-line description for the operator
      */
-    public record Found(
+    public record Result(
             boolean allocated,
             long roundTripMillis,
             @Nullable TransportAddress mapped,
             int code,
-            String words) {
+            String message) {
 
         public boolean answered() {
             return roundTripMillis >= 0;
@@ -44,19 +44,19 @@ public final class AllocationProbe {
         this.random = random;
     }
 
-    public Found run(ProbeTarget target, ProbeLogin login) {
+    public Result run(ProbeTarget target, ProbeLogin login) {
         try (ProbeClient client = new ProbeClient(target, login, random, 1)) {
             try {
                 TransportAddress relayed = client.allocate();
-                return new Found(true, client.roundTripMillis(), client.mapped(), 0, target + " relays at " + relayed);
-            } catch (ProbeClient.Stopped stopped) {
-                ProbeVerdict verdict = stopped.verdict();
-                return new Found(false, client.roundTripMillis(), null, verdict.code(), verdict.words());
+                return new Result(true, client.roundTripMillis(), client.mapped(), 0, target + " relays at " + relayed);
+            } catch (ProbeClient.ProbeFailedException stopped) {
+                RelayProbeResult verdict = stopped.verdict();
+                return new Result(false, client.roundTripMillis(), null, verdict.code(), verdict.message());
             }
-        } catch (ProbeClient.Stopped unreachable) {
-            return new Found(false, -1, null, 0, unreachable.verdict().words());
+        } catch (ProbeClient.ProbeFailedException unreachable) {
+            return new Result(false, -1, null, 0, unreachable.verdict().message());
         } catch (IOException closing) {
-            return new Found(false, -1, null, 0, "the connection to " + target + " failed: " + closing.getMessage());
+            return new Result(false, -1, null, 0, "the connection to " + target + " failed: " + closing.getMessage());
         }
     }
 }

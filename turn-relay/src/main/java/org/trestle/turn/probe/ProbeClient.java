@@ -10,8 +10,8 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
@@ -25,17 +25,17 @@ import org.trestle.turn.stun.XorAddress;
  */
 final class ProbeClient implements Closeable {
     private static final int UDP = 17;
-    private static final int FIRST_WAIT_MILLIS = 250;
-    private static final int TRIES = 4;
+    private static final int INITIAL_TIMEOUT_MILLIS = 250;
+    private static final int MAX_ATTEMPTS = 4;
 
     private final ProbeTarget target;
     private final ProbeLogin login;
-    private final ProbeLeg leg;
+    private final ProbeConnection leg;
     private final SecureRandom random;
-    private final int patience;
+    private final int timeoutFactor;
     private final StunWriter writer = new StunWriter();
     private final StunMessage message = new StunMessage();
-    private final Integrity integrity = new Integrity();
+    private final MessageIntegrity integrity = new MessageIntegrity();
     private byte @Nullable [] key;
     private byte[] realm = new byte[0];
     private byte[] nonce = new byte[0];
@@ -44,16 +44,16 @@ final class ProbeClient implements Closeable {
     private long roundTripMillis = -1;
 
     /** Signals that a step failed, and carries the result of the probe. */
-    static final class Stopped extends Exception {
+    static final class ProbeFailedException extends Exception {
         private static final long serialVersionUID = 1L;
-        private final transient ProbeVerdict verdict;
+        private final transient RelayProbeResult verdict;
 
-        Stopped(ProbeVerdict verdict) {
-            super(verdict.words());
+        ProbeFailedException(RelayProbeResult verdict) {
+            super(verdict.message());
             this.verdict = verdict;
         }
 
-        ProbeVerdict verdict() {
+        RelayProbeResult verdict() {
             return verdict;
         }
     }
@@ -62,39 +62,41 @@ final class ProbeClient implements Closeable {
         void write(StunWriter into);
     }
 
-    ProbeClient(ProbeTarget target, ProbeLogin login, SecureRandom random, int patience) throws Stopped {
+    ProbeClient(ProbeTarget target, ProbeLogin login, SecureRandom random, int timeoutFactor)
+            throws ProbeFailedException {
         this.target = target;
         this.login = login;
         this.random = random;
-        this.patience = patience;
+        this.timeoutFactor = timeoutFactor;
         try {
-            this.leg = ProbeLeg.open(target);
+            this.leg = ProbeConnection.open(target);
         } catch (IOException failed) {
-            throw nothing(words(failed));
+            throw unreachable(describe(failed));
         }
     }
 
-    private Stopped nothing(String detail) {
-        return new Stopped(ProbeVerdict.silent(
+    private ProbeFailedException unreachable(String detail) {
+        return new ProbeFailedException(RelayProbeResult.unreachable(
                 "nothing arrived: relay " + target + " does not answer (" + detail
                         + "): check that it is running, that no firewall blocks this port, and that its "
                         + "address is correct (\"turn public-ip\")",
                 target));
     }
 
-    private static String words(IOException failed) {
+    private static String describe(IOException failed) {
         String message = failed.getMessage();
         return failed instanceof PortUnreachableException || message == null ? "nothing listens there" : message;
     }
 
     /** Creates an allocation and returns the relayed address. */
-    TransportAddress allocate() throws Stopped {
-        StunMessage answer =
-                ask(StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));
+    TransportAddress allocate() throws ProbeFailedException {
+        StunMessage answer = authenticatedExchange(
+                StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));
         XorAddress address = new XorAddress();
         int at = answer.find(AttributeType.XOR_RELAYED_ADDRESS);
         if (at < 0 || !address.read(answer, at)) {
-            throw new Stopped(ProbeVerdict.refused("relay " + target + " returned no relayed address", 0));
+            throw new ProbeFailedException(
+                    RelayProbeResult.refused("relay " + target + " returned no relayed address", 0));
         }
         TransportAddress got = address.address();
         relayed = got;
@@ -103,29 +105,30 @@ final class ProbeClient implements Closeable {
         return got;
     }
 
-    void permit(TransportAddress peer) throws Stopped {
-        ask(StunMethod.CREATE_PERMISSION, into -> into.xorAddress(AttributeType.XOR_PEER_ADDRESS, peer));
+    void permit(TransportAddress peer) throws ProbeFailedException {
+        authenticatedExchange(
+                StunMethod.CREATE_PERMISSION, into -> into.xorAddress(AttributeType.XOR_PEER_ADDRESS, peer));
     }
 
     /** Sends data to a peer without retransmission. */
-    void send(TransportAddress peer, byte[] data) throws Stopped {
+    void send(TransportAddress peer, byte[] data) throws ProbeFailedException {
         ByteBuf into = Unpooled.buffer();
         writer.begin(into, StunMethod.SEND.type(StunClass.INDICATION), random.nextInt(), random.nextLong())
                 .xorAddress(AttributeType.XOR_PEER_ADDRESS, peer)
                 .value(AttributeType.DATA, data);
-        put(writer.end());
+        write(writer.end());
     }
 
     /** Returns whether this data arrives from a peer within the timeout. */
-    boolean hears(byte[] data, int millis) throws Stopped {
+    boolean receives(byte[] data, int millis) throws ProbeFailedException {
         long until = System.nanoTime() + millis * 1_000_000L;
         while (true) {
             int left = (int) ((until - System.nanoTime()) / 1_000_000);
-            ByteBuf came = left <= 0 ? null : take(left);
-            if (came == null) {
+            ByteBuf received = left <= 0 ? null : read(left);
+            if (received == null) {
                 return false;
             }
-            boolean isData = message.read(came) && message.method() == StunMethod.DATA;
+            boolean isData = message.read(received) && message.method() == StunMethod.DATA;
             byte[] value = isData ? message.value(AttributeType.DATA) : null;
             if (value != null && Arrays.equals(value, data)) {
                 return true;
@@ -133,7 +136,7 @@ final class ProbeClient implements Closeable {
         }
     }
 
-    private StunMessage ask(StunMethod method, Attributes attributes) throws Stopped {
+    private StunMessage authenticatedExchange(StunMethod method, Attributes attributes) throws ProbeFailedException {
         for (int round = 0; round < 3; round++) {
             StunMessage answer = exchange(method, attributes);
             int code = code(answer);
@@ -142,13 +145,13 @@ final class ProbeClient implements Closeable {
             }
             boolean challenge = code == 401 && key == null;
             if (!challenge && code != 438) {
-                throw new Stopped(refused(method, code));
+                throw new ProbeFailedException(refused(method, code));
             }
             byte[] newRealm = answer.value(AttributeType.REALM);
             byte[] newNonce = answer.value(AttributeType.NONCE);
             if (newRealm == null || newNonce == null) {
-                throw new Stopped(
-                        ProbeVerdict.refused("relay " + target + " sent a challenge without a realm or nonce", code));
+                throw new ProbeFailedException(RelayProbeResult.refused(
+                        "relay " + target + " sent a challenge without a realm or nonce", code));
             }
             realm = newRealm;
             nonce = newNonce;
@@ -158,10 +161,11 @@ final class ProbeClient implements Closeable {
                     new String(realm, StandardCharsets.UTF_8),
                     login.password());
         }
-        throw new Stopped(ProbeVerdict.refused("relay " + target + " rejects every nonce as stale", 438));
+        throw new ProbeFailedException(
+                RelayProbeResult.refused("relay " + target + " rejects every nonce as stale", 438));
     }
 
-    private ProbeVerdict refused(StunMethod method, int code) {
+    private RelayProbeResult refused(StunMethod method, int code) {
         String why = switch (code) {
             case 300 -> "it is being drained, or is full";
             case 401 ->
@@ -172,7 +176,7 @@ final class ProbeClient implements Closeable {
             case 508 -> "it has no free relay port, or is being drained and knows no alternate server";
             default -> "\"turn refusals\" on its node shows the cause";
         };
-        return ProbeVerdict.refused(
+        return RelayProbeResult.refused(
                 "refused: relay " + target + " answered " + code + " to " + method + ": " + why, code);
     }
 
@@ -187,30 +191,30 @@ final class ProbeClient implements Closeable {
                 : (answer.bytes().getByte(at + 2) & 7) * 100 + answer.bytes().getUnsignedByte(at + 3);
     }
 
-    private StunMessage exchange(StunMethod method, Attributes attributes) throws Stopped {
+    private StunMessage exchange(StunMethod method, Attributes attributes) throws ProbeFailedException {
         int high = random.nextInt();
         long low = random.nextLong();
-        int wait = FIRST_WAIT_MILLIS * patience;
+        int wait = INITIAL_TIMEOUT_MILLIS * timeoutFactor;
         long sent = System.nanoTime();
-        for (int attempt = 0; attempt < TRIES; attempt++) {
-            if (attempt == 0 || leg.loses()) {
-                put(request(method, attributes, high, low));
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            if (attempt == 0 || leg.isUnreliable()) {
+                write(request(method, attributes, high, low));
                 sent = System.nanoTime();
             }
             long until = System.nanoTime() + wait * 1_000_000L;
-            ByteBuf came = take(wait);
-            while (came != null) {
-                if (message.read(came) && message.transactionHigh() == high && message.transactionLow() == low) {
+            ByteBuf received = read(wait);
+            while (received != null) {
+                if (message.read(received) && message.transactionHigh() == high && message.transactionLow() == low) {
                     roundTripMillis = (System.nanoTime() - sent) / 1_000_000;
                     return message;
                 }
                 int left = (int) ((until - System.nanoTime()) / 1_000_000);
-                came = left <= 0 ? null : take(left);
+                received = left <= 0 ? null : read(left);
             }
             wait *= 2;
         }
-        throw nothing(
-                "no answer to " + TRIES + " requests in " + FIRST_WAIT_MILLIS * patience * ((1 << TRIES) - 1) + " ms");
+        throw unreachable("no answer to " + MAX_ATTEMPTS + " requests in "
+                + INITIAL_TIMEOUT_MILLIS * timeoutFactor * ((1 << MAX_ATTEMPTS) - 1) + " ms");
     }
 
     private ByteBuf request(StunMethod method, Attributes attributes, int high, long low) {
@@ -227,19 +231,19 @@ final class ProbeClient implements Closeable {
         return writer.fingerprint().end();
     }
 
-    private void put(ByteBuf bytes) throws Stopped {
+    private void write(ByteBuf bytes) throws ProbeFailedException {
         try {
             leg.send(bytes);
         } catch (IOException failed) {
-            throw nothing(words(failed));
+            throw unreachable(describe(failed));
         }
     }
 
-    private @Nullable ByteBuf take(int millis) throws Stopped {
+    private @Nullable ByteBuf read(int millis) throws ProbeFailedException {
         try {
             return leg.receive(millis);
         } catch (IOException failed) {
-            throw nothing(words(failed));
+            throw unreachable(describe(failed));
         }
     }
 

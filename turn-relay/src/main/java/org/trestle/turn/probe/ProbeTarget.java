@@ -6,12 +6,12 @@ import java.net.InetSocketAddress;
  * A relay to probe.
  *
  * @param name the name shown to the operator
- * @param way the transport to use
+ * @param protocol the transport to use
  */
-public record ProbeTarget(String name, InetSocketAddress address, Way way) {
+public record ProbeTarget(String name, InetSocketAddress address, Protocol protocol) {
 
     /** The transport between client and relay. */
-    public enum Way {
+    public enum Protocol {
         UDP,
         TCP,
         TLS
@@ -19,6 +19,7 @@ public record ProbeTarget(String name, InetSocketAddress address, Way way) {
 
     @Override
     public String toString() {
-        return name + " (" + way + " " + address.getAddress().getHostAddress() + " port " + address.getPort() + ")";
+        return name + " (" + protocol + " " + address.getAddress().getHostAddress() + " port " + address.getPort()
+                + ")";
     }
 }

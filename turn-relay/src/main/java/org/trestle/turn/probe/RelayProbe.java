@@ -11,67 +11,67 @@ import org.trestle.turn.stun.TransportAddress;
 public final class RelayProbe {
     private static final int PACKETS = 5;
     private static final int WAIT_MILLIS = 400;
-    private static final int DATA = 32;
+    private static final int PAYLOAD_BYTES = 32;
 
     private final ProbeLogin login;
     private final SecureRandom random;
-    private final int patience;
+    private final int timeoutFactor;
 
     public RelayProbe(ProbeLogin login, SecureRandom random) {
         this(login, random, 1);
     }
 
-    /** @param patience the factor by which all timeouts are multiplied */
-    public RelayProbe(ProbeLogin login, SecureRandom random, int patience) {
+    /** @param timeoutFactor the factor by which all timeouts are multiplied */
+    public RelayProbe(ProbeLogin login, SecureRandom random, int timeoutFactor) {
         this.login = login;
         this.random = random;
-        this.patience = patience;
+        this.timeoutFactor = timeoutFactor;
     }
 
     /** Runs the probe once. */
-    public ProbeVerdict run(ProbeTarget first, ProbeTarget second) {
-        try (ProbeClient one = new ProbeClient(first, login, random, patience);
-                ProbeClient other = new ProbeClient(second, login, random, patience)) {
+    public RelayProbeResult run(ProbeTarget first, ProbeTarget second) {
+        try (ProbeClient one = new ProbeClient(first, login, random, timeoutFactor);
+                ProbeClient other = new ProbeClient(second, login, random, timeoutFactor)) {
             TransportAddress here = one.allocate();
             TransportAddress there = other.allocate();
             one.permit(there);
             other.permit(here);
-            byte[] data = new byte[DATA];
+            byte[] data = new byte[PAYLOAD_BYTES];
             random.nextBytes(data);
             long begun = System.nanoTime();
-            if (!carried(one, there, other, data)) {
-                return ProbeVerdict.nothing(
+            if (!delivers(one, there, other, data)) {
+                return RelayProbeResult.nothing(
                         "nothing arrived: packets from the relayed address " + here + " of " + first + " do not reach "
                                 + there + " of " + second + ": does a firewall drop UDP to or from the relayed ports?");
             }
             random.nextBytes(data);
-            if (!carried(other, here, one, data)) {
-                return ProbeVerdict.lost(
+            if (!delivers(other, here, one, data)) {
+                return RelayProbeResult.lost(
                         "reply lost: packets go from " + here + " of " + first + " to " + there + " of "
                                 + second + ", but none comes back: does a firewall drop UDP from the relayed ports of "
                                 + second.name() + " or to those of " + first.name()
                                 + ", or is the public address of " + first.name() + " wrong (\"turn public-ip\")?");
             }
             long millis = (System.nanoTime() - begun) / 1_000_000;
-            return ProbeVerdict.relayed(
+            return RelayProbeResult.relayed(
                     "relayed: " + first + " with " + here + ", " + second + " with " + there + ", there and back in "
                             + millis + " ms",
                     millis);
-        } catch (ProbeClient.Stopped stopped) {
+        } catch (ProbeClient.ProbeFailedException stopped) {
             return stopped.verdict();
         } catch (IOException closing) {
-            return ProbeVerdict.nothing("nothing arrived: " + closing.getMessage());
+            return RelayProbeResult.nothing("nothing arrived: " + closing.getMessage());
         }
     }
 
     /**
      * Returns whether the data reaches the other client. Sends several packets because individual packets may be lost.
      */
-    private boolean carried(ProbeClient from, TransportAddress peer, ProbeClient to, byte[] data)
-            throws ProbeClient.Stopped {
+    private boolean delivers(ProbeClient from, TransportAddress peer, ProbeClient to, byte[] data)
+            throws ProbeClient.ProbeFailedException {
         for (int i = 0; i < PACKETS; i++) {
             from.send(peer, data);
-            if (to.hears(data, WAIT_MILLIS * patience)) {
+            if (to.receives(data, WAIT_MILLIS * timeoutFactor)) {
                 return true;
             }
         }

@@ -12,194 +12,197 @@ import org.trestle.turn.stun.TransportAddress;
  * 8016 section 3.1.
  */
 final class AllocateHandler {
-    private final Relay.Parts parts;
-    private final Answers answers;
-    private final Allocations allocations;
-    private final RelayEndpoints endpoints;
-    private final Reservations reservations;
-    private final Tickets tickets;
-    private @Nullable TransportAddress toldIpv4;
-    private @Nullable TransportAddress toldIpv6;
+    private final Relay.Dependencies parts;
+    private final TurnResponder answers;
+    private final AllocationTable allocations;
+    private final RelaySocketAllocator endpoints;
+    private final PortReservations reservations;
+    private final MobilityTickets tickets;
+    private @Nullable TransportAddress advertisedIpv4;
+    private @Nullable TransportAddress advertisedIpv6;
 
     AllocateHandler(
-            Relay.Parts parts,
-            Answers answers,
-            Allocations allocations,
-            RelayEndpoints endpoints,
-            Reservations reservations,
-            Tickets tickets) {
+            Relay.Dependencies parts,
+            TurnResponder answers,
+            AllocationTable allocations,
+            RelaySocketAllocator endpoints,
+            PortReservations reservations,
+            MobilityTickets tickets) {
         this.parts = parts;
         this.answers = answers;
         this.allocations = allocations;
         this.endpoints = endpoints;
         this.reservations = reservations;
         this.tickets = tickets;
-        tell(parts.settings().publicIpv4(), parts.settings().publicIpv6());
+        advertise(parts.settings().publicIpv4(), parts.settings().publicIpv6());
     }
 
     /** Sets the IP addresses that are advertised to clients in new relayed addresses. */
-    void tell(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
-        toldIpv4 = ipv4;
-        toldIpv6 = ipv6;
+    void advertise(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
+        advertisedIpv4 = ipv4;
+        advertisedIpv6 = ipv6;
     }
 
-    private @Nullable TransportAddress told(AddressFamily family) {
-        return family == AddressFamily.IPV4 ? toldIpv4 : toldIpv6;
+    private @Nullable TransportAddress advertisedAddress(AddressFamily family) {
+        return family == AddressFamily.IPV4 ? advertisedIpv4 : advertisedIpv6;
     }
 
     void handle(AuthenticatedRequest request) {
         Allocation existing = request.leg().allocation;
         if (existing != null && existing.isOpen(parts.clock().nanos())) {
-            if (existing.wasMadeBy(request)) {
+            if (existing.wasCreatedBy(request)) {
                 succeed(request, existing);
             } else {
-                answers.refuse(request, Refusal.ALLOCATION_MISMATCH, "this five-tuple has an allocation already");
+                answers.refuse(request, RelayRefusal.ALLOCATION_MISMATCH, "this five-tuple has an allocation already");
             }
             return;
         }
         if (existing != null) {
             allocations.end(existing, "its lifetime expired");
         }
-        AllocateWish wish = new AllocateWish(request.message());
-        Refusal wrong = wrong(wish, request);
-        if (wrong != null) {
-            answers.refuse(request, wrong, wish.complaint);
+        AllocateRequest parsed = new AllocateRequest(request.message());
+        RelayRefusal validate = validate(parsed, request);
+        if (validate != null) {
+            answers.refuse(request, validate, parsed.errorDetail);
         } else if (parts.alternates().isDraining()) {
-            turnAway(request);
+            refuseWhileDraining(request);
         } else {
-            allocate(request, wish);
+            allocate(request, parsed);
         }
     }
 
-    private void turnAway(AuthenticatedRequest request) {
+    private void refuseWhileDraining(AuthenticatedRequest request) {
         TransportAddress alternate =
                 parts.alternates().alternateFor(request.leg().fiveTuple());
         if (alternate == null) {
-            answers.refuse(request, Refusal.DRAINING_ALONE, "");
+            answers.refuse(request, RelayRefusal.DRAINING_ALONE, "");
         } else {
-            redirect(request, Refusal.DRAINING, Refusal.DRAINING.words(), alternate);
+            redirect(request, RelayRefusal.DRAINING, RelayRefusal.DRAINING.description(), alternate);
         }
     }
 
-    private void redirect(AuthenticatedRequest request, Refusal reason, String why, TransportAddress alternate) {
+    private void redirect(AuthenticatedRequest request, RelayRefusal reason, String why, TransportAddress alternate) {
         answers.tryAlternate(request, reason, why, alternate, parts.alternates().nameAt(alternate));
     }
 
-    private @Nullable Refusal wrong(AllocateWish wish, AuthenticatedRequest request) {
-        if (wish.transport < 0 || wish.malformed) {
-            return complain(wish, wish.malformed ? "an attribute of the wrong length" : "no REQUESTED-TRANSPORT");
+    private @Nullable RelayRefusal validate(AllocateRequest parsed, AuthenticatedRequest request) {
+        if (parsed.transport < 0 || parsed.malformed) {
+            return badRequest(parsed, parsed.malformed ? "an attribute of the wrong length" : "no REQUESTED-TRANSPORT");
         }
-        if (!wish.isUdp() && !(wish.isTcp() && parts.settings().tcpRelay())) {
-            return Refusal.UNSUPPORTED_TRANSPORT;
+        if (!parsed.isUdp() && !(parsed.isTcp() && parts.settings().tcpRelay())) {
+            return RelayRefusal.UNSUPPORTED_TRANSPORT;
         }
-        if (wish.isTcp()
-                && (!request.leg().transport().isStream() || wish.hasEvenPort || wish.hasToken || wish.dontFragment)) {
-            return complain(
-                    wish, "a TCP allocation over UDP, or with an attribute that is valid only for UDP allocations");
+        if (parsed.isTcp()
+                && (!request.leg().transport().isStream()
+                        || parsed.hasEvenPort
+                        || parsed.hasToken
+                        || parsed.dontFragment)) {
+            return badRequest(
+                    parsed, "a TCP allocation over UDP, or with an attribute that is valid only for UDP allocations");
         }
-        if (wish.hasToken && (wish.hasEvenPort || wish.hasFamily || wish.hasAdditional)) {
-            return complain(wish, "RESERVATION-TOKEN with EVEN-PORT or an address family");
+        if (parsed.hasToken && (parsed.hasEvenPort || parsed.hasFamily || parsed.hasAdditional)) {
+            return badRequest(parsed, "RESERVATION-TOKEN with EVEN-PORT or an address family");
         }
-        return wrongFamilyOrTicket(wish);
+        return validateFamilyAndTicket(parsed);
     }
 
-    private @Nullable Refusal wrongFamilyOrTicket(AllocateWish wish) {
-        if (wish.hasAdditional
-                && (wish.hasFamily
-                        || wish.reserves()
-                        || wish.isTcp()
-                        || wish.additional != AddressFamily.IPV6.number())) {
-            return complain(wish, "ADDITIONAL-ADDRESS-FAMILY that is not IPv6, or with an incompatible attribute");
+    private @Nullable RelayRefusal validateFamilyAndTicket(AllocateRequest parsed) {
+        if (parsed.hasAdditional
+                && (parsed.hasFamily
+                        || parsed.reserves()
+                        || parsed.isTcp()
+                        || parsed.additional != AddressFamily.IPV6.number())) {
+            return badRequest(parsed, "ADDITIONAL-ADDRESS-FAMILY that is not IPv6, or with an incompatible attribute");
         }
-        AddressFamily family = family(wish);
-        if (family == null || (!wish.hasToken && !wish.hasAdditional && !offers(family))) {
-            return Refusal.ADDRESS_FAMILY;
+        AddressFamily family = family(parsed);
+        if (family == null || (!parsed.hasToken && !parsed.hasAdditional && !offers(family))) {
+            return RelayRefusal.ADDRESS_FAMILY;
         }
-        if (wish.ticketLength > 0) {
-            return complain(wish, "MOBILITY-TICKET that is not empty");
+        if (parsed.ticketLength > 0) {
+            return badRequest(parsed, "MOBILITY-TICKET that is not empty");
         }
-        return wish.ticketLength == 0 && !parts.settings().mobility() ? Refusal.MOBILITY_FORBIDDEN : null;
+        return parsed.ticketLength == 0 && !parts.settings().mobility() ? RelayRefusal.MOBILITY_FORBIDDEN : null;
     }
 
-    private static Refusal complain(AllocateWish wish, String complaint) {
-        wish.complaint = complaint;
-        return Refusal.BAD_REQUEST;
+    private static RelayRefusal badRequest(AllocateRequest parsed, String errorDetail) {
+        parsed.errorDetail = errorDetail;
+        return RelayRefusal.BAD_REQUEST;
     }
 
-    private static @Nullable AddressFamily family(AllocateWish wish) {
-        return wish.hasFamily ? AddressFamily.of((int) wish.family) : AddressFamily.IPV4;
+    private static @Nullable AddressFamily family(AllocateRequest parsed) {
+        return parsed.hasFamily ? AddressFamily.of((int) parsed.family) : AddressFamily.IPV4;
     }
 
     private boolean offers(AddressFamily family) {
-        return told(family) != null && parts.sockets().supports(family);
+        return advertisedAddress(family) != null && parts.sockets().supports(family);
     }
 
-    private void allocate(AuthenticatedRequest request, AllocateWish wish) {
+    private void allocate(AuthenticatedRequest request, AllocateRequest parsed) {
         String account = request.proof().user().account();
         TransportAddress client = request.leg().fiveTuple().client();
-        Reservations.Taken reserved = null;
-        if (wish.hasToken) {
+        PortReservations.ClaimedSocket reserved = null;
+        if (parsed.hasToken) {
             reserved = reserved(request, account);
             if (reserved == null) {
-                answers.refuse(request, Refusal.RESERVATION_GONE, "");
+                answers.refuse(request, RelayRefusal.RESERVATION_GONE, "");
                 return;
             }
         }
-        Refusal full = parts.quotas().take(account, client);
+        RelayRefusal full = parts.quotas().acquire(account, client);
         if (full != null) {
             endpoints.close(reserved == null ? null : reserved.socket());
             refuse(request, full);
             return;
         }
         Allocation allocation = allocations.create(request);
-        Refusal noSocket = null;
+        RelayRefusal noSocket = null;
         if (reserved == null) {
-            noSocket = open(wish, allocation);
+            noSocket = open(parsed, allocation);
         } else {
             use(allocation, reserved.family(), reserved.socket());
         }
         if (noSocket != null) {
-            parts.quotas().giveBack(account, client);
+            parts.quotas().release(account, client);
             refuse(request, noSocket);
             return;
         }
-        begin(request, wish, allocation);
+        begin(request, parsed, allocation);
     }
 
     /**
      * Refuses a request or, if this relay is full, redirects it to a relay with free capacity. RFC 8656 section 7.2
      * allows a redirect at any point.
      */
-    private void refuse(AuthenticatedRequest request, Refusal reason) {
-        boolean full = reason == Refusal.NO_PORTS || reason == Refusal.TOTAL_QUOTA;
+    private void refuse(AuthenticatedRequest request, RelayRefusal reason) {
+        boolean full = reason == RelayRefusal.NO_PORTS || reason == RelayRefusal.TOTAL_QUOTA;
         TransportAddress other =
-                full ? parts.alternates().withRoomFor(request.leg().fiveTuple()) : null;
+                full ? parts.alternates().alternateWithCapacity(request.leg().fiveTuple()) : null;
         if (other == null) {
             answers.refuse(request, reason, "");
         } else {
-            redirect(request, Refusal.FULL, reason.words(), other);
+            redirect(request, RelayRefusal.FULL, reason.description(), other);
         }
     }
 
     /** Claims the socket that the request's token reserved, and releases the reservation's quota. */
-    private Reservations.@Nullable Taken reserved(AuthenticatedRequest request, String account) {
+    private PortReservations.@Nullable ClaimedSocket reserved(AuthenticatedRequest request, String account) {
         int at = request.message().find(AttributeType.RESERVATION_TOKEN);
         long token = request.message().bytes().getLong(at);
-        return reservations.take(token, account, parts.clock().nanos());
+        return reservations.claim(token, account, parts.clock().nanos());
     }
 
-    private void begin(AuthenticatedRequest request, AllocateWish wish, Allocation allocation) {
-        allocation.grantedSeconds = lifetime(wish.lifetime);
+    private void begin(AuthenticatedRequest request, AllocateRequest parsed, Allocation allocation) {
+        allocation.grantedSeconds = lifetime(parsed.lifetime);
         allocation.extend(null, parts.clock().nanos() + allocation.grantedSeconds * 1_000_000_000L);
-        if (wish.ticketLength == 0) {
+        if (parsed.ticketLength == 0) {
             allocation.ticket = tickets.create(allocation.id());
         }
-        own(allocation);
+        attachSockets(allocation);
         allocations.open(allocation);
         succeed(request, allocation);
     }
 
-    private static void own(Allocation allocation) {
+    private static void attachSockets(Allocation allocation) {
         if (allocation.ipv4 != null) {
             allocation.ipv4.allocation = allocation;
         }
@@ -213,31 +216,33 @@ final class AllocateHandler {
 
     /** Returns the requested lifetime, clamped between the default and the maximum (RFC 8656 section 7.2). */
     int lifetime(long wanted) {
-        int least = parts.settings().defaultLifetime();
-        return wanted < least ? least : (int) Math.min(wanted, parts.settings().maxLifetime());
+        int minimum = parts.settings().defaultLifetime();
+        return wanted < minimum
+                ? minimum
+                : (int) Math.min(wanted, parts.settings().maxLifetime());
     }
 
-    private @Nullable Refusal open(AllocateWish wish, Allocation allocation) {
-        AddressFamily family = family(wish);
-        if (wish.hasAdditional) {
-            return openBoth(wish, allocation);
+    private @Nullable RelayRefusal open(AllocateRequest parsed, Allocation allocation) {
+        AddressFamily family = family(parsed);
+        if (parsed.hasAdditional) {
+            return openBoth(parsed, allocation);
         }
         if (family == null) {
-            return Refusal.ADDRESS_FAMILY;
+            return RelayRefusal.ADDRESS_FAMILY;
         }
-        if (wish.isTcp()) {
+        if (parsed.isTcp()) {
             allocation.listener = endpoints.listen(family);
             if (allocation.listener != null) {
-                tell(allocation, family, allocation.listener.port());
+                advertise(allocation, family, allocation.listener.port());
             }
-            return allocation.listener == null ? Refusal.NO_PORTS : null;
+            return allocation.listener == null ? RelayRefusal.NO_PORTS : null;
         }
-        if (wish.reserves()) {
+        if (parsed.reserves()) {
             return openPair(allocation, family);
         }
-        RelaySocket socket = openEvenOrAny(wish, family);
+        RelaySocket socket = openEvenOrAny(parsed, family);
         if (socket == null) {
-            return Refusal.NO_PORTS;
+            return RelayRefusal.NO_PORTS;
         }
         use(allocation, family, socket);
         return null;
@@ -247,19 +252,19 @@ final class AllocateHandler {
      * Opens an even port and reserves the next one. The reservation counts against the quota like an allocation;
      * otherwise one user could reserve all ports.
      */
-    private @Nullable Refusal openPair(Allocation allocation, AddressFamily family) {
+    private @Nullable RelayRefusal openPair(Allocation allocation, AddressFamily family) {
         String account = allocation.user().account();
         TransportAddress client = allocation.openedFrom();
-        Refusal full = parts.quotas().take(account, client);
+        RelayRefusal full = parts.quotas().acquire(account, client);
         if (full != null) {
             return full;
         }
-        RelayEndpoints.Pair pair = endpoints.openPair(family);
+        RelaySocketAllocator.Pair pair = endpoints.openPair(family);
         if (pair == null) {
-            parts.quotas().giveBack(account, client);
-            return Refusal.NO_PORTS;
+            parts.quotas().release(account, client);
+            return RelayRefusal.NO_PORTS;
         }
-        allocation.reservationToken = reservations.keep(
+        allocation.reservationToken = reservations.reserve(
                 pair.next(), family, account, client, parts.clock().nanos());
         use(allocation, family, pair.even());
         return null;
@@ -269,10 +274,10 @@ final class AllocateHandler {
      * Opens a socket for each address family. One is sufficient; ADDRESS-ERROR-CODE reports why the other failed (RFC
      * 8656 section 7.2).
      */
-    private @Nullable Refusal openBoth(AllocateWish wish, Allocation allocation) {
+    private @Nullable RelayRefusal openBoth(AllocateRequest parsed, Allocation allocation) {
         for (AddressFamily family : AddressFamily.values()) {
             boolean offered = offers(family);
-            RelaySocket socket = offered ? openEvenOrAny(wish, family) : null;
+            RelaySocket socket = offered ? openEvenOrAny(parsed, family) : null;
             if (socket != null) {
                 use(allocation, family, socket);
             } else {
@@ -284,11 +289,13 @@ final class AllocateHandler {
         if (allocation.ipv4 != null || allocation.ipv6 != null) {
             return null;
         }
-        return offers(AddressFamily.IPV4) || offers(AddressFamily.IPV6) ? Refusal.NO_PORTS : Refusal.ADDRESS_FAMILY;
+        return offers(AddressFamily.IPV4) || offers(AddressFamily.IPV6)
+                ? RelayRefusal.NO_PORTS
+                : RelayRefusal.ADDRESS_FAMILY;
     }
 
-    private @Nullable RelaySocket openEvenOrAny(AllocateWish wish, AddressFamily family) {
-        return wish.hasEvenPort ? endpoints.openEven(family) : endpoints.open(family);
+    private @Nullable RelaySocket openEvenOrAny(AllocateRequest parsed, AddressFamily family) {
+        return parsed.hasEvenPort ? endpoints.openEven(family) : endpoints.open(family);
     }
 
     private void use(Allocation allocation, AddressFamily family, RelaySocket socket) {
@@ -297,11 +304,11 @@ final class AllocateHandler {
         } else {
             allocation.ipv6 = socket;
         }
-        tell(allocation, family, socket.port());
+        advertise(allocation, family, socket.port());
     }
 
-    private void tell(Allocation allocation, AddressFamily family, int port) {
-        TransportAddress address = told(family);
+    private void advertise(Allocation allocation, AddressFamily family, int port) {
+        TransportAddress address = advertisedAddress(family);
         if (address == null) {
             throw new IllegalStateException("a socket of " + family + " was opened without a public address for it");
         }

@@ -11,7 +11,7 @@ import org.trestle.turn.stun.TransportAddress;
 /** A TURN allocation (RFC 8656 section 3.2). It is confined to the event loop of its relay. */
 public final class Allocation {
     private final long id;
-    private final RelayCredentials.Known user;
+    private final RelayCredentials.KnownUser user;
     private final String keyLabel;
     private final TransportAddress openedFrom;
     private final long openedAtMillis;
@@ -51,13 +51,13 @@ public final class Allocation {
     long reservationToken;
     byte @Nullable [] ticket;
 
-    final Permissions permissions = new Permissions();
-    final Channels channels = new Channels();
-    final @Nullable Bandwidth bandwidth;
-    final @Nullable Bandwidth userBandwidth;
+    final PermissionTable permissions = new PermissionTable();
+    final ChannelTable channels = new ChannelTable();
+    final @Nullable BandwidthLimiter bandwidth;
+    final @Nullable BandwidthLimiter userBandwidth;
 
     /** The index in the relay's list of allocations; -1 after the allocation has ended. */
-    int place = -1;
+    int index = -1;
 
     long packetsToPeer;
     long bytesToPeer;
@@ -68,8 +68,8 @@ public final class Allocation {
     Allocation(
             long id,
             AuthenticatedRequest request,
-            @Nullable Bandwidth bandwidth,
-            @Nullable Bandwidth userBandwidth,
+            @Nullable BandwidthLimiter bandwidth,
+            @Nullable BandwidthLimiter userBandwidth,
             long openedAtMillis) {
         StunMessage message = request.message();
         this.id = id;
@@ -89,7 +89,7 @@ public final class Allocation {
         return id;
     }
 
-    RelayCredentials.Known user() {
+    RelayCredentials.KnownUser user() {
         return user;
     }
 
@@ -101,7 +101,7 @@ public final class Allocation {
     }
 
     boolean isOpen(long now) {
-        return place >= 0 && expiresAt - now > 0;
+        return index >= 0 && expiresAt - now > 0;
     }
 
     /** Renews the address of {@code family}, or all of them if it is null (RFC 8656 section 8.1). */
@@ -143,7 +143,7 @@ public final class Allocation {
      * Returns whether {@code request} is a retransmission of the request that created this allocation (RFC 8656 section
      * 5).
      */
-    boolean wasMadeBy(AuthenticatedRequest request) {
+    boolean wasCreatedBy(AuthenticatedRequest request) {
         StunMessage message = request.message();
         return message.transactionLow() == transactionLow
                 && message.transactionHigh() == transactionHigh

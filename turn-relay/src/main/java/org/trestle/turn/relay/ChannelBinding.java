@@ -11,8 +11,8 @@ final class ChannelBinding {
     final InetSocketAddress peer;
     final RelaySocket socket;
     long expiresAt;
-    /** The value of {@link PeerPolicy#changes} when the policy last allowed this peer. */
-    long judgedAt;
+    /** The value of {@link PeerPolicy#version} when the policy last allowed this peer. */
+    long checkedPolicyVersion;
 
     ChannelBinding(int number, Permission permission, InetSocketAddress peer, RelaySocket socket) {
         this.number = number;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A leg is the relay's transport to one client: a five-tuple on a UDP listener, or one connection. It is confined to
  * the event loop of its {@link Relay}.
  *
- * <p>For UDP, a leg is created for each datagram from an unknown five-tuple and then discarded, unless {@link #kept()}
+ * <p>For UDP, a leg is created for each datagram from an unknown five-tuple and then discarded, unless {@link #retained()}
  * was called. An unauthenticated client therefore leaves no state behind.
  */
 public abstract class ClientLeg {
@@ -47,7 +47,7 @@ public abstract class ClientLeg {
      * Called when the leg gets an allocation. Later packets of its five-tuple must be passed to the relay with this
      * same object.
      */
-    public abstract void kept();
+    public abstract void retained();
 
     /** Called when the leg no longer has an allocation and may be discarded. */
     public abstract void released();

@@ -3,23 +3,23 @@ package org.trestle.turn.relay;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Framing;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.TransportAddress;
+import org.trestle.turn.stun.TurnFraming;
 import org.trestle.turn.stun.XorAddress;
 
 /** Handles CreatePermission and ChannelBind requests (RFC 8656 sections 10.2 and 12.2). */
 final class PeerHandler {
     private static final String UNREADABLE = "malformed XOR-PEER-ADDRESS";
 
-    private final Relay.Parts parts;
-    private final Answers answers;
+    private final Relay.Dependencies parts;
+    private final TurnResponder answers;
     private final XorAddress peer = new XorAddress();
 
     /** The reason why the most recently checked peer was refused. */
-    private String complaint = "";
+    private String errorDetail = "";
 
-    PeerHandler(Relay.Parts parts, Answers answers) {
+    PeerHandler(Relay.Dependencies parts, TurnResponder answers) {
         this.parts = parts;
         this.answers = answers;
     }
@@ -34,9 +34,9 @@ final class PeerHandler {
         int fresh = 0;
         for (int i = 0; i < message.attributes(); i++) {
             if (message.attribute(i) == AttributeType.XOR_PEER_ADDRESS) {
-                Refusal refusal = judge(allocation, message, message.offset(i), PeerPolicy.ANY_PORT);
+                RelayRefusal refusal = checkPeer(allocation, message, message.offset(i), PeerPolicy.ANY_PORT);
                 if (refusal != null) {
-                    answers.refuse(request, refusal, complaint);
+                    answers.refuse(request, refusal, errorDetail);
                     return;
                 }
                 peers++;
@@ -44,9 +44,9 @@ final class PeerHandler {
             }
         }
         if (peers == 0) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "no XOR-PEER-ADDRESS");
+            answers.refuse(request, RelayRefusal.BAD_REQUEST, "no XOR-PEER-ADDRESS");
         } else if (!hasRoom(allocation, fresh)) {
-            answers.refuse(request, Refusal.TOO_MANY_PERMISSIONS, "");
+            answers.refuse(request, RelayRefusal.TOO_MANY_PERMISSIONS, "");
         } else {
             permitAll(allocation, message);
             answers.success(request);
@@ -67,22 +67,22 @@ final class PeerHandler {
         int number = (int) message.number(AttributeType.CHANNEL_NUMBER, 2, 4);
         int at = message.find(AttributeType.XOR_PEER_ADDRESS);
         if (allocation.isTcp()) {
-            answers.refuse(request, Refusal.PEER_FORBIDDEN, "ChannelBind on a TCP allocation");
+            answers.refuse(request, RelayRefusal.PEER_FORBIDDEN, "ChannelBind on a TCP allocation");
             return;
         }
-        if (at < 0 || number < Framing.FIRST_CHANNEL || number > Framing.LAST_CHANNEL) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "a peer and a channel of 0x4000 to 0x4FFF are needed");
+        if (at < 0 || number < TurnFraming.FIRST_CHANNEL || number > TurnFraming.LAST_CHANNEL) {
+            answers.refuse(request, RelayRefusal.BAD_REQUEST, "a peer and a channel of 0x4000 to 0x4FFF are needed");
             return;
         }
-        long judgedAt = parts.peers().changes();
-        Refusal refusal = judgePort(allocation, message, at);
+        long policyVersion = parts.peers().version();
+        RelayRefusal refusal = checkPeerAndPort(allocation, message, at);
         if (refusal != null) {
-            answers.refuse(request, refusal, complaint);
+            answers.refuse(request, refusal, errorDetail);
             return;
         }
-        refusal = bind(allocation, number, peer.family(), judgedAt);
+        refusal = bind(allocation, number, peer.family(), policyVersion);
         if (refusal != null) {
-            answers.refuse(request, refusal, complaint);
+            answers.refuse(request, refusal, errorDetail);
             return;
         }
         answers.success(request);
@@ -94,70 +94,70 @@ final class PeerHandler {
      * holds the address.
      */
     @Nullable
-    Refusal judge(Allocation allocation, StunMessage message, int at, int port) {
-        complaint = "";
+    RelayRefusal checkPeer(Allocation allocation, StunMessage message, int at, int port) {
+        errorDetail = "";
         if (!peer.read(message, at)) {
-            complaint = UNREADABLE;
-            return Refusal.BAD_REQUEST;
+            errorDetail = UNREADABLE;
+            return RelayRefusal.BAD_REQUEST;
         }
         if (!allocation.has(peer.family())) {
-            return Refusal.PEER_FAMILY;
+            return RelayRefusal.PEER_FAMILY;
         }
         if (peer.family() == AddressFamily.IPV6 && TransportAddress.isIpv4(peer.high(), peer.low())) {
-            complaint = "an IPv4 address in IPv6 form: " + peer.address();
-            return Refusal.PEER_FORBIDDEN;
+            errorDetail = "an IPv4 address in IPv6 form: " + peer.address();
+            return RelayRefusal.PEER_FORBIDDEN;
         }
-        String why = parts.peers().refuses(peer.high(), peer.low(), port, allocation.isTcp());
+        String why = parts.peers().denialReason(peer.high(), peer.low(), port, allocation.isTcp());
         if (why != null) {
-            complaint = peer.address() + ": " + why;
-            return Refusal.PEER_FORBIDDEN;
+            errorDetail = peer.address() + ": " + why;
+            return RelayRefusal.PEER_FORBIDDEN;
         }
         return null;
     }
 
     /**
-     * Like {@link #judge}, but for the destination of a packet or connection: the port is checked too, and must not be
+     * Like {@link #checkPeer}, but for the destination of a packet or connection: the port is checked too, and must not be
      * 0.
      */
     @Nullable
-    Refusal judgePort(Allocation allocation, StunMessage message, int at) {
-        complaint = "";
+    RelayRefusal checkPeerAndPort(Allocation allocation, StunMessage message, int at) {
+        errorDetail = "";
         boolean readable = peer.read(message, at);
         if (readable && peer.port() != 0) {
-            return judge(allocation, message, at, peer.port());
+            return checkPeer(allocation, message, at, peer.port());
         }
-        complaint = readable ? "port 0 of " + peer.address() : UNREADABLE;
-        return Refusal.BAD_REQUEST;
+        errorDetail = readable ? "port 0 of " + peer.address() : UNREADABLE;
+        return RelayRefusal.BAD_REQUEST;
     }
 
-    /** Returns the peer that {@link #judge} last accepted. */
-    TransportAddress judged() {
+    /** Returns the peer that {@link #checkPeer} last accepted. */
+    TransportAddress checkedPeer() {
         return peer.address();
     }
 
-    String complaint() {
-        return complaint;
+    String errorDetail() {
+        return errorDetail;
     }
 
-    private @Nullable Refusal bind(Allocation allocation, int number, AddressFamily family, long judgedAt) {
+    private @Nullable RelayRefusal bind(Allocation allocation, int number, AddressFamily family, long policyVersion) {
         long now = parts.clock().nanos();
         allocation.channels.sweep(now);
         ChannelBinding binding = allocation.channels.find(number);
         ChannelBinding samePeer = allocation.channels.find(peer.high(), peer.low(), peer.port());
         if (binding != samePeer) {
-            complaint =
+            errorDetail =
                     binding != null ? "the channel is bound to another peer" : "the peer is bound to another channel";
-            return Refusal.BAD_REQUEST;
+            return RelayRefusal.BAD_REQUEST;
         }
         RelaySocket socket = allocation.socket(family);
         if (socket == null) {
-            return Refusal.PEER_FAMILY;
+            return RelayRefusal.PEER_FAMILY;
         }
         boolean newPermission = allocation.permissions.find(peer.high(), peer.low()) == null;
         boolean fullOfChannels = binding == null
                 && allocation.channels.size() >= parts.settings().maxChannels();
         if (fullOfChannels || !hasRoom(allocation, newPermission ? 1 : 0)) {
-            return Refusal.TOO_MANY_PERMISSIONS;
+            return RelayRefusal.TOO_MANY_PERMISSIONS;
         }
         Permission permission = permit(allocation, peer);
         if (binding == null) {
@@ -165,7 +165,7 @@ final class PeerHandler {
             allocation.channels.add(binding);
         }
         binding.expiresAt = now + ChannelBinding.LIFETIME_NANOS;
-        binding.judgedAt = judgedAt;
+        binding.checkedPolicyVersion = policyVersion;
         return null;
     }
 

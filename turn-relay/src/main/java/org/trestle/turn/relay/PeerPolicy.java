@@ -19,13 +19,13 @@ public interface PeerPolicy {
      * @param tcp true if the peer is to be reached over TCP (RFC 6062), false for UDP
      */
     @Nullable
-    String refuses(long high, long low, int port, boolean tcp);
+    String denialReason(long high, long low, int port, boolean tcp);
 
-    /** Returns whether {@link #refuses} depends on the port for this address, so that each packet must be checked. */
+    /** Returns whether {@link #denialReason} depends on the port for this address, so that each packet must be checked. */
     boolean dependsOnPort(long high, long low);
 
     /**
      * Returns a change counter. While it is unchanged, an allowed port remains allowed and need not be checked again.
      */
-    long changes();
+    long version();
 }

@@ -92,21 +92,21 @@ public final class PortPool implements HeldPorts {
      *
      * @param tcp whether the port is for TCP peers
      */
-    public int take(AddressFamily family, boolean tcp, IntPredicate bound) {
-        return take(use(family, tcp), 1, port -> true, bound);
+    public int acquire(AddressFamily family, boolean tcp, IntPredicate bound) {
+        return acquire(use(family, tcp), 1, port -> true, bound);
     }
 
     /** Acquires a free even UDP port that {@code bound} accepts. */
-    public int takeEven(AddressFamily family, IntPredicate bound) {
-        return take(use(family, false), 1, port -> (port & 1) == 0, bound);
+    public int acquireEven(AddressFamily family, IntPredicate bound) {
+        return acquire(use(family, false), 1, port -> (port & 1) == 0, bound);
     }
 
     /** Acquires a free even port and the next port. {@code bound} is called with the even port and must bind both. */
-    public int takePair(AddressFamily family, IntPredicate bound) {
-        return take(use(family, false), 2, port -> (port & 1) == 0, bound);
+    public int acquirePair(AddressFamily family, IntPredicate bound) {
+        return acquire(use(family, false), 2, port -> (port & 1) == 0, bound);
     }
 
-    private int take(int use, int width, IntPredicate wanted, IntPredicate bound) {
+    private int acquire(int use, int width, IntPredicate wanted, IntPredicate bound) {
         int start = random.nextInt(count);
         int failed = 0;
         for (int i = 0; i < count && failed < MAX_FAILED_BINDS; i++) {
@@ -122,7 +122,7 @@ public final class PortPool implements HeldPorts {
             }
             failed++;
             for (int j = 0; j < width; j++) {
-                giveBack(first + index + j);
+                release(first + index + j);
             }
         }
         return NONE;
@@ -133,7 +133,7 @@ public final class PortPool implements HeldPorts {
             return false;
         }
         if (width == 2 && !mark(index + 1)) {
-            giveBack(first + index);
+            release(first + index);
             return false;
         }
         return true;
@@ -153,7 +153,7 @@ public final class PortPool implements HeldPorts {
     }
 
     /** Releases a port. */
-    public void giveBack(int port) {
+    public void release(int port) {
         int index = port - first;
         long bit = 1L << index;
         uses.set(index, UNUSED);

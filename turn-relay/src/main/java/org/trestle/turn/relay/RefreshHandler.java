@@ -10,14 +10,18 @@ import org.trestle.turn.stun.StunWriter;
  * Handles Refresh requests (RFC 8656 section 8.2), including those of a client that has moved (RFC 8016 section 3.2).
  */
 final class RefreshHandler {
-    private final Relay.Parts parts;
-    private final Answers answers;
-    private final Allocations allocations;
-    private final Tickets tickets;
+    private final Relay.Dependencies parts;
+    private final TurnResponder answers;
+    private final AllocationTable allocations;
+    private final MobilityTickets tickets;
     private final AllocateHandler allocate;
 
     RefreshHandler(
-            Relay.Parts parts, Answers answers, Allocations allocations, Tickets tickets, AllocateHandler allocate) {
+            Relay.Dependencies parts,
+            TurnResponder answers,
+            AllocationTable allocations,
+            MobilityTickets tickets,
+            AllocateHandler allocate) {
         this.parts = parts;
         this.answers = answers;
         this.allocations = allocations;
@@ -38,11 +42,11 @@ final class RefreshHandler {
             }
         }
         if (allocation == null || !allocation.isOpen(parts.clock().nanos())) {
-            answers.refuse(request, Refusal.ALLOCATION_MISMATCH, "no allocation to refresh");
+            answers.refuse(request, RelayRefusal.ALLOCATION_MISMATCH, "no allocation to refresh");
             return;
         }
         if (!allocation.user().username().equals(request.proof().user().username())) {
-            answers.refuse(request, Refusal.WRONG_CREDENTIALS, "");
+            answers.refuse(request, RelayRefusal.WRONG_CREDENTIALS, "");
             return;
         }
         refresh(request, allocation, moves);
@@ -51,18 +55,19 @@ final class RefreshHandler {
     /** Returns the allocation for a ticket that arrived on a new five-tuple, or null if the request was refused. */
     private @Nullable Allocation moved(AuthenticatedRequest request, byte[] ticket) {
         if (!parts.settings().mobility()) {
-            answers.refuse(request, Refusal.MOBILITY_FORBIDDEN, "");
+            answers.refuse(request, RelayRefusal.MOBILITY_FORBIDDEN, "");
             return null;
         }
-        if (!Tickets.isTicket(ticket)) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that this relay did not issue");
+        if (!MobilityTickets.isTicket(ticket)) {
+            answers.refuse(request, RelayRefusal.BAD_REQUEST, "MOBILITY-TICKET that this relay did not issue");
             return null;
         }
-        Allocation found = Tickets.find(ticket, allocations);
+        Allocation found = MobilityTickets.find(ticket, allocations);
         if (found == null) {
-            answers.refuse(request, Refusal.ALLOCATION_MISMATCH, "the allocation of this MOBILITY-TICKET has ended");
-        } else if (!Tickets.isNewest(ticket, found)) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "MOBILITY-TICKET that was already used or is forged");
+            answers.refuse(
+                    request, RelayRefusal.ALLOCATION_MISMATCH, "the allocation of this MOBILITY-TICKET has ended");
+        } else if (!MobilityTickets.isNewest(ticket, found)) {
+            answers.refuse(request, RelayRefusal.BAD_REQUEST, "MOBILITY-TICKET that was already used or is forged");
             return null;
         }
         return found;
@@ -74,14 +79,15 @@ final class RefreshHandler {
         long wantedFamily = message.number(AttributeType.REQUESTED_ADDRESS_FAMILY, 1, 4);
         boolean hasFamily = message.has(AttributeType.REQUESTED_ADDRESS_FAMILY);
         if ((wanted < 0 && message.has(AttributeType.LIFETIME)) || (wantedFamily < 0 && hasFamily)) {
-            answers.refuse(request, Refusal.BAD_REQUEST, "LIFETIME or REQUESTED-ADDRESS-FAMILY of the wrong length");
+            answers.refuse(
+                    request, RelayRefusal.BAD_REQUEST, "LIFETIME or REQUESTED-ADDRESS-FAMILY of the wrong length");
             return;
         }
         AddressFamily family = null;
         if (hasFamily) {
             family = AddressFamily.of((int) wantedFamily);
             if (family == null || !allocation.has(family)) {
-                answers.refuse(request, Refusal.PEER_FAMILY, "the allocation has no address of this family");
+                answers.refuse(request, RelayRefusal.PEER_FAMILY, "the allocation has no address of this family");
                 return;
             }
         }
@@ -111,7 +117,7 @@ final class RefreshHandler {
         if (family == null || !allocation.isDual()) {
             allocations.end(allocation, "the client ended it");
         } else {
-            allocations.endHalf(allocation, family);
+            allocations.releaseFamily(allocation, family);
         }
     }
 }

@@ -7,14 +7,14 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Fingerprint;
-import org.trestle.turn.stun.Framing;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.KnownAttributes;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.StunClass;
+import org.trestle.turn.stun.StunFingerprint;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.TransportAddress;
+import org.trestle.turn.stun.TurnFraming;
 
 /**
  * The TURN protocol logic of one event loop. All calls must come from that loop. It receives bytes from clients and
@@ -34,17 +34,17 @@ public final class Relay {
      * The dependencies of a relay. All event loops share them, except for {@code sockets}, {@code clock} and
      * {@code allocator}.
      */
-    public record Parts(
+    public record Dependencies(
             RelaySettings settings,
             RelaySockets sockets,
             PortPool ports,
             NonceSecret nonceSecret,
             RelayCredentials credentials,
             PeerPolicy peers,
-            Quotas quotas,
-            Alternates alternates,
-            Neighbours neighbours,
-            RelayEvents events,
+            RelayQuotas quotas,
+            AlternateServers alternates,
+            SiblingRelays neighbours,
+            RelayEventListener events,
             RelayClock clock,
             ByteBufAllocator allocator) {}
 
@@ -71,16 +71,16 @@ public final class Relay {
             AttributeType.RESERVATION_TOKEN);
 
     private final int index;
-    private final Parts parts;
+    private final Dependencies parts;
     private final RelayCounters counters = new RelayCounters();
     private final KnownAttributes known;
     private final StunMessage message = new StunMessage();
-    private final Answers answers;
-    private final Authenticator authenticator;
-    private final Media media;
-    private final Allocations allocations;
-    private final Reservations reservations;
-    private final TcpPeers tcpPeers;
+    private final TurnResponder answers;
+    private final TurnAuthenticator authenticator;
+    private final MediaForwarder media;
+    private final AllocationTable allocations;
+    private final PortReservations reservations;
+    private final TcpPeerHandler tcpPeers;
     private final AllocateHandler allocate;
     private final RefreshHandler refresh;
     private final PeerHandler peers;
@@ -89,31 +89,31 @@ public final class Relay {
      * @param index the index of this event loop among those that share the ports, 0 to 255
      * @param random a cryptographic source for tokens, tickets and IDs
      */
-    public Relay(int index, Parts parts, SecureRandom random) {
+    public Relay(int index, Dependencies parts, SecureRandom random) {
         if (index < 0 || index > 0xff) {
             throw new IllegalArgumentException("the relay index must be 0 to 255, not " + index);
         }
         this.index = index;
         this.parts = parts;
         this.known = known(parts);
-        Nonces nonces = new Nonces(parts.settings().nonceLifetime(), parts.nonceSecret());
-        ChallengeLimit limit = new ChallengeLimit(
+        TurnNonces nonces = new TurnNonces(parts.settings().nonceLifetime(), parts.nonceSecret());
+        ChallengeRateLimiter limit = new ChallengeRateLimiter(
                 parts.settings().challengesPerSecond(), parts.clock().nanos(), random);
-        Integrity integrity = new Integrity();
-        RelayEndpoints endpoints = new RelayEndpoints(parts.ports(), parts.sockets());
-        Tickets tickets = new Tickets(index, random);
-        answers = new Answers(parts, counters, nonces, limit, integrity);
-        authenticator = new Authenticator(parts, nonces, integrity, answers);
-        media = new Media(parts, counters, known, random.nextLong());
+        MessageIntegrity integrity = new MessageIntegrity();
+        RelaySocketAllocator endpoints = new RelaySocketAllocator(parts.ports(), parts.sockets());
+        MobilityTickets tickets = new MobilityTickets(index, random);
+        answers = new TurnResponder(parts, counters, nonces, limit, integrity);
+        authenticator = new TurnAuthenticator(parts, nonces, integrity, answers);
+        media = new MediaForwarder(parts, counters, known, random.nextLong());
         peers = new PeerHandler(parts, answers);
-        tcpPeers = new TcpPeers(index, random, parts, counters, answers, peers);
-        allocations = new Allocations(parts, counters, endpoints, tcpPeers);
-        reservations = new Reservations(index, random, endpoints, parts.quotas());
+        tcpPeers = new TcpPeerHandler(index, random, parts, counters, answers, peers);
+        allocations = new AllocationTable(parts, counters, endpoints, tcpPeers);
+        reservations = new PortReservations(index, random, endpoints, parts.quotas());
         allocate = new AllocateHandler(parts, answers, allocations, endpoints, reservations, tickets);
         refresh = new RefreshHandler(parts, answers, allocations, tickets, allocate);
     }
 
-    private static KnownAttributes known(Parts parts) {
+    private static KnownAttributes known(Dependencies parts) {
         KnownAttributes known = KNOWN;
         if (parts.sockets().canSetDontFragment()) {
             known = known.and(AttributeType.DONT_FRAGMENT);
@@ -123,22 +123,22 @@ public final class Relay {
 
     /**
      * Handles one complete message from a client: a datagram, or one stream frame as delimited by
-     * {@link org.trestle.turn.stun.Framing#frameLength}. Takes ownership of {@code bytes}.
+     * {@link org.trestle.turn.stun.TurnFraming#frameLength}. Takes ownership of {@code bytes}.
      */
     public void fromClient(ClientLeg leg, ByteBuf bytes) {
-        if (bytes.isReadable() && Framing.isChannelData(bytes.getByte(bytes.readerIndex()))) {
+        if (bytes.isReadable() && TurnFraming.isChannelData(bytes.getByte(bytes.readerIndex()))) {
             media.channelData(leg, bytes);
             return;
         }
         if (!message.read(bytes)) {
-            unreadable(leg, bytes);
-        } else if (!Fingerprint.isRightOrAbsent(message)) {
+            handleUnparsable(leg, bytes);
+        } else if (!StunFingerprint.isValidOrAbsent(message)) {
             counters.add(DropReason.MALFORMED);
         } else if (!isForThisServer()) {
             counters.add(DropReason.NOT_FOR_A_SERVER);
-        } else if (message.isOverfull()) {
-            overfull(leg);
-        } else if (Media.isSend(message)) {
+        } else if (message.hasTooManyAttributes()) {
+            handleTooManyAttributes(leg);
+        } else if (MediaForwarder.isSend(message)) {
             media.send(leg, message, bytes);
             message.clear();
             return;
@@ -154,7 +154,7 @@ public final class Relay {
      * Handles bytes that are not a valid RFC 8489 message. They are either a classic STUN Binding request or are
      * dropped.
      */
-    private void unreadable(ClientLeg leg, ByteBuf bytes) {
+    private void handleUnparsable(ClientLeg leg, ByteBuf bytes) {
         if (message.readClassicBinding(bytes)) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
             answers.binding(leg, message, known);
@@ -170,21 +170,21 @@ public final class Relay {
     private boolean isForThisServer() {
         StunMethod method = message.method();
         boolean request = message.messageClass() == StunClass.REQUEST && method != null && method.hasRequests();
-        return request || Media.isSend(message);
+        return request || MediaForwarder.isSend(message);
     }
 
     /**
      * Handles a message with too many attributes. A request gets an unsigned error, because its integrity attribute was
      * not parsed.
      */
-    private void overfull(ClientLeg leg) {
+    private void handleTooManyAttributes(ClientLeg leg) {
         if (message.messageClass() == StunClass.REQUEST) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
-            answers.refuseUnproved(
+            answers.refuseUnauthenticated(
                     leg,
                     message,
                     null,
-                    Refusal.BAD_REQUEST,
+                    RelayRefusal.BAD_REQUEST,
                     "more than " + StunMessage.MAX_ATTRIBUTES + " attributes in one request");
         } else {
             counters.add(DropReason.MALFORMED);
@@ -197,7 +197,7 @@ public final class Relay {
             answers.binding(leg, message, known);
             return;
         }
-        Proof proof = authenticator.authenticate(leg, message);
+        VerifiedCredential proof = authenticator.authenticate(leg, message);
         if (proof == null) {
             endWithdrawn(leg);
             return;
@@ -207,8 +207,8 @@ public final class Relay {
             answers.unknownAttributes(request, known);
             return;
         }
-        int home = home(leg, method);
-        if (home == index || !parts.neighbours().pass(home, leg, bytes)) {
+        int owningLoop = owningLoop(leg, method);
+        if (owningLoop == index || !parts.neighbours().forward(owningLoop, leg, bytes)) {
             handle(method, request);
         }
     }
@@ -229,7 +229,7 @@ public final class Relay {
      * Returns the event loop that must handle a request. This is another loop if the request contains a token, ticket
      * or ID that that loop issued.
      */
-    private int home(ClientLeg leg, StunMethod method) {
+    private int owningLoop(ClientLeg leg, StunMethod method) {
         if (leg.allocation != null) {
             return index;
         }
@@ -238,18 +238,18 @@ public final class Relay {
             case ALLOCATE -> {
                 at = message.find(AttributeType.RESERVATION_TOKEN);
                 return at >= 0 && message.length(at) == 8
-                        ? Reservations.loopOf(message.bytes().getLong(at))
+                        ? PortReservations.loopOf(message.bytes().getLong(at))
                         : index;
             }
             case REFRESH -> {
                 byte[] ticket = message.value(AttributeType.MOBILITY_TICKET);
-                int loop = ticket == null ? -1 : Tickets.loopOf(ticket);
+                int loop = ticket == null ? -1 : MobilityTickets.loopOf(ticket);
                 return loop >= 0 ? loop : index;
             }
             case CONNECTION_BIND -> {
                 at = message.find(AttributeType.CONNECTION_ID);
                 return at >= 0 && message.length(at) == 4
-                        ? TcpPeers.loopOf(message.bytes().getInt(at))
+                        ? TcpPeerHandler.loopOf(message.bytes().getInt(at))
                         : index;
             }
             default -> {
@@ -263,16 +263,16 @@ public final class Relay {
             case ALLOCATE -> allocate.handle(request);
             case REFRESH -> refresh.handle(request);
             case CONNECTION_BIND -> tcpPeers.connectionBind(request);
-            default -> handleOfAllocation(method, request);
+            default -> handleAllocationRequest(method, request);
         }
     }
 
-    private void handleOfAllocation(StunMethod method, AuthenticatedRequest request) {
+    private void handleAllocationRequest(StunMethod method, AuthenticatedRequest request) {
         Allocation allocation = request.leg().allocation;
         if (allocation == null || !allocation.isOpen(parts.clock().nanos())) {
-            answers.refuse(request, Refusal.ALLOCATION_MISMATCH, "no allocation on this five-tuple");
+            answers.refuse(request, RelayRefusal.ALLOCATION_MISMATCH, "no allocation on this five-tuple");
         } else if (!allocation.user().username().equals(request.proof().user().username())) {
-            answers.refuse(request, Refusal.WRONG_CREDENTIALS, "");
+            answers.refuse(request, RelayRefusal.WRONG_CREDENTIALS, "");
         } else if (method == StunMethod.CREATE_PERMISSION) {
             peers.createPermission(request, allocation);
         } else if (method == StunMethod.CHANNEL_BIND) {
@@ -306,7 +306,7 @@ public final class Relay {
     }
 
     /** Handles the closing of a peer's connection, before or after it was spliced. */
-    public void ended(PeerConnection connection) {
+    public void peerClosed(PeerConnection connection) {
         tcpPeers.ended(connection);
     }
 
@@ -314,7 +314,7 @@ public final class Relay {
      * Handles the closing of a client's connection. Its allocation ends unless the client may resume it from another
      * address (RFC 8016).
      */
-    public void gone(ClientLeg leg) {
+    public void clientClosed(ClientLeg leg) {
         Allocation allocation = leg.allocation;
         if (allocation != null && allocation.ticket == null) {
             allocations.end(allocation, "the client's connection closed");
@@ -351,8 +351,8 @@ public final class Relay {
     }
 
     /** Sets the addresses advertised for new allocations. Null disables an address family. */
-    public void tell(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
-        allocate.tell(ipv4, ipv6);
+    public void advertise(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
+        allocate.advertise(ipv4, ipv6);
     }
 
     /** Ends all allocations and reservations. */

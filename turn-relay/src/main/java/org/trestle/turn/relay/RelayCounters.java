@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class RelayCounters {
     private static final int EVENTS = Count.values().length;
     private static final int REFUSALS = EVENTS;
-    private static final int DROPS = REFUSALS + Refusal.values().length;
+    private static final int DROPS = REFUSALS + RelayRefusal.values().length;
     private static final int TRANSPORTS = DROPS + DropReason.values().length;
 
     private final AtomicLongArray values = new AtomicLongArray(TRANSPORTS + Transport.values().length);
@@ -29,7 +29,7 @@ public final class RelayCounters {
         return values.getOpaque(count.ordinal());
     }
 
-    public long get(Refusal refusal) {
+    public long get(RelayRefusal refusal) {
         return values.getOpaque(REFUSALS + refusal.ordinal());
     }
 
@@ -51,7 +51,7 @@ public final class RelayCounters {
         add(count.ordinal(), amount);
     }
 
-    void add(Refusal refusal) {
+    void add(RelayRefusal refusal) {
         add(REFUSALS + refusal.ordinal(), 1);
     }
 

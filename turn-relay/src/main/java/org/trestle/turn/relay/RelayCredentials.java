@@ -11,16 +11,16 @@ import org.trestle.turn.stun.PasswordAlgorithm;
 public interface RelayCredentials {
 
     /** Looks up a user by name. {@code username} is the raw attribute value and may contain any bytes. */
-    Answer byName(byte[] username);
+    LookupResult byName(byte[] username);
 
     /** Looks up a user by USERHASH (32 bytes; RFC 8489 section 14.4). */
-    Answer byHash(byte[] userHash);
+    LookupResult byHash(byte[] userHash);
 
     /**
      * Returns whether {@link #byHash} can find every user. Only then is username anonymity offered, because a client
      * that is offered it always sends USERHASH.
      */
-    default boolean knowsHashes() {
+    default boolean supportsUserHash() {
         return false;
     }
 
@@ -33,7 +33,7 @@ public interface RelayCredentials {
     }
 
     /** The result of a lookup. */
-    sealed interface Answer permits Known, Unknown {}
+    sealed interface LookupResult permits KnownUser, UnknownUser {}
 
     /**
      * A known user.
@@ -46,14 +46,14 @@ public interface RelayCredentials {
      * @param expiresAtMillis the wall clock time in milliseconds at which allocations with this credential must end;
      *     {@link Long#MAX_VALUE} if they may be refreshed for as long as the credential is known
      */
-    record Known(String username, String account, List<Key> keys, List<Retired> retired, long expiresAtMillis)
-            implements Answer {
+    record KnownUser(String username, String account, List<Key> keys, List<RetiredKey> retired, long expiresAtMillis)
+            implements LookupResult {
         /**
          * Returns a user with an expired credential, which is valid for existing allocations but for nothing that
          * counts against a quota.
          */
-        static Known expired(String username, Key key) {
-            return new Known(username, username, List.of(key), List.of(), Long.MAX_VALUE);
+        static KnownUser expired(String username, Key key) {
+            return new KnownUser(username, username, List.of(key), List.of(), Long.MAX_VALUE);
         }
     }
 
@@ -63,13 +63,13 @@ public interface RelayCredentials {
      * @param reason the reason that is logged, with {@code detail}, for a request that matches none of {@code retired}
      * @param retired keys that are no longer valid; if the request matches one, that key determines the reason
      */
-    record Unknown(Refusal reason, String detail, List<Retired> retired) implements Answer {}
+    record UnknownUser(RelayRefusal reason, String detail, List<RetiredKey> retired) implements LookupResult {}
 
     /**
      * A key that is no longer valid, for example after a rotation. A key that has merely expired cannot create
      * allocations, but can refresh those that were created with it.
      */
-    record Retired(Key key, Refusal reason, String detail) {}
+    record RetiredKey(Key key, RelayRefusal reason, String detail) {}
 
     /** The long-term credential keys derived from one password. */
     interface Key {

@@ -33,10 +33,10 @@ public interface RelaySockets {
      * once, asynchronously on the event loop and within {@link RelaySettings#connectTimeoutNanos()}, with null on any
      * failure.
      */
-    void connect(RelayListener from, TransportAddress peer, Connected outcome);
+    void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome);
 
     /** Receives the result of a connection attempt exactly once. */
-    interface Connected {
+    interface ConnectCallback {
         void connected(@Nullable PeerConnection connection);
     }
 }

@@ -20,7 +20,7 @@ public final class TokenBucket {
     }
 
     /** Consumes {@code bytes} tokens and returns true if they are available. */
-    public boolean take(long bytes, long nowNanos) {
+    public boolean tryAcquire(long bytes, long nowNanos) {
         long cost = (long) (bytes * nanosPerByte);
         while (true) {
             long then = fullAt.get();

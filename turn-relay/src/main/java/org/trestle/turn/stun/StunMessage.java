@@ -27,7 +27,7 @@ public final class StunMessage {
     private final int[] offsets = new int[MAX_ATTRIBUTES];
     private ByteBuf bytes = NOTHING;
     private int count;
-    private boolean overfull;
+    private boolean tooManyAttributes;
     private int start;
     private int end;
     private int type;
@@ -40,7 +40,7 @@ public final class StunMessage {
     /** Whether the readable bytes begin like STUN: two zero bits, a length that is a multiple of 4, the cookie. */
     public static boolean looksLikeStun(ByteBuf bytes) {
         int at = bytes.readerIndex();
-        return bytes.readableBytes() >= Framing.STUN_HEADER
+        return bytes.readableBytes() >= TurnFraming.STUN_HEADER
                 && bytes.getByte(at) >> 6 == 0
                 && (bytes.getByte(at + 3) & 3) == 0
                 && bytes.getInt(at + 4) == MAGIC_COOKIE;
@@ -63,7 +63,7 @@ public final class StunMessage {
      */
     public boolean readClassicBinding(ByteBuf message) {
         int at = message.readerIndex();
-        return message.readableBytes() >= Framing.STUN_HEADER
+        return message.readableBytes() >= TurnFraming.STUN_HEADER
                 && message.getUnsignedShort(at) == BINDING_REQUEST
                 && message.getInt(at + 4) != MAGIC_COOKIE
                 && (message.getByte(at + 3) & 3) == 0
@@ -73,9 +73,9 @@ public final class StunMessage {
     private boolean readWhole(ByteBuf message) {
         bytes = message;
         count = 0;
-        overfull = false;
+        tooManyAttributes = false;
         start = message.readerIndex();
-        end = start + Framing.STUN_HEADER + message.getUnsignedShort(start + 2);
+        end = start + TurnFraming.STUN_HEADER + message.getUnsignedShort(start + 2);
         if (end != message.writerIndex()) {
             return false;
         }
@@ -88,7 +88,7 @@ public final class StunMessage {
     private boolean readAttributes() {
         boolean afterIntegrity = false;
         boolean afterSha256 = false;
-        int at = start + Framing.STUN_HEADER;
+        int at = start + TurnFraming.STUN_HEADER;
         while (at < end) {
             int attribute = bytes.getUnsignedShort(at);
             int length = bytes.getUnsignedShort(at + 2);
@@ -99,14 +99,14 @@ public final class StunMessage {
                     || attribute == AttributeType.FINGERPRINT
                     || (attribute == AttributeType.MESSAGE_INTEGRITY_SHA256 && !afterSha256);
             if (counts && count == MAX_ATTRIBUTES) {
-                overfull = true;
+                tooManyAttributes = true;
             } else if (counts) {
                 types[count] = attribute;
                 offsets[count++] = at + 4;
             }
             afterSha256 |= attribute == AttributeType.MESSAGE_INTEGRITY_SHA256;
             afterIntegrity |= afterSha256 || attribute == AttributeType.MESSAGE_INTEGRITY;
-            at += 4 + Framing.padded(length);
+            at += 4 + TurnFraming.padded(length);
             if (attribute == AttributeType.FINGERPRINT && at != end) {
                 return false;
             }
@@ -185,8 +185,8 @@ public final class StunMessage {
      * Returns whether the message has more than {@link #MAX_ATTRIBUTES} attributes, in which case an integrity
      * attribute may have been missed.
      */
-    public boolean isOverfull() {
-        return overfull;
+    public boolean hasTooManyAttributes() {
+        return tooManyAttributes;
     }
 
     /** Returns the number of attributes, excluding ignored ones. */

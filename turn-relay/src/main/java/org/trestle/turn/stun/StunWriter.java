@@ -139,13 +139,13 @@ public final class StunWriter {
         return pad(length);
     }
 
-    public StunWriter integrity(Integrity integrity, byte[] key) {
+    public StunWriter integrity(MessageIntegrity integrity, byte[] key) {
         fixLength(24);
         byte[] mac = integrity.sha1(key, bytes, start, bytes.writerIndex() - start);
         return value(AttributeType.MESSAGE_INTEGRITY, mac);
     }
 
-    public StunWriter integritySha256(Integrity integrity, byte[] key) {
+    public StunWriter integritySha256(MessageIntegrity integrity, byte[] key) {
         fixLength(36);
         byte[] mac = integrity.sha256(key, bytes, start, bytes.writerIndex() - start);
         return value(AttributeType.MESSAGE_INTEGRITY_SHA256, mac);
@@ -153,7 +153,7 @@ public final class StunWriter {
 
     public StunWriter fingerprint() {
         fixLength(8);
-        return number(AttributeType.FINGERPRINT, Fingerprint.of(bytes, start, bytes.writerIndex() - start));
+        return number(AttributeType.FINGERPRINT, StunFingerprint.of(bytes, start, bytes.writerIndex() - start));
     }
 
     /** Completes the header. */
@@ -163,7 +163,7 @@ public final class StunWriter {
     }
 
     private void fixLength(int more) {
-        bytes.setShort(start + 2, bytes.writerIndex() - start - Framing.STUN_HEADER + more);
+        bytes.setShort(start + 2, bytes.writerIndex() - start - TurnFraming.STUN_HEADER + more);
     }
 
     private StunWriter pad(int length) {

@@ -125,7 +125,7 @@ final class AdoptTest {
             relay.server
                     .adopt(
                             channel,
-                            new RelayServer.Adopted(
+                            new RelayServer.AdoptedConnection(
                                     encrypted, (InetSocketAddress) channel.remoteAddress(), (InetSocketAddress)
                                             channel.localAddress()))
                     .thenRun(() -> channel.eventLoop().execute(() -> {
@@ -149,7 +149,7 @@ final class AdoptTest {
 
     @Test
     void aClientOverTlsIsKnownByItsFirstBytes() throws Exception {
-        relays(Link.tls((InetSocketAddress) secured.localAddress(), keys.client("TLS")));
+        relays(ClientConnection.tls((InetSocketAddress) secured.localAddress(), keys.client("TLS")));
     }
 
     @Test
@@ -162,29 +162,29 @@ final class AdoptTest {
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         assertEquals(TurnTls.ALPN_TURN, socket.getApplicationProtocol());
-        relays(new Link.Stream(socket));
+        relays(new ClientConnection.Stream(socket));
     }
 
     @Test
     void aClientOverTcpIsKnownByItsFirstBytes() throws Exception {
-        relays(Link.tcp((InetSocketAddress) plain.localAddress()));
+        relays(ClientConnection.tcp((InetSocketAddress) plain.localAddress()));
     }
 
     @Test
-    void whoSpeaksSomethingElseStaysWithTheOtherServer() throws Exception {
+    void otherProtocolsStayWithTheOtherServer() throws Exception {
         InetSocketAddress address = (InetSocketAddress) plain.localAddress();
         try (Socket socket = new Socket(address.getAddress(), address.getPort())) {
-            socket.setSoTimeout(Link.SECONDS * 1000);
+            socket.setSoTimeout(ClientConnection.SECONDS * 1000);
             socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             assertArrayEquals(NOT_TURN, socket.getInputStream().readNBytes(NOT_TURN.length));
         }
     }
 
     /** Creates an allocation and relays a packet in both directions. */
-    private static void relays(Link link) throws Exception {
+    private static void relays(ClientConnection link) throws Exception {
         try (link;
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
-            peer.setSoTimeout(Link.SECONDS * 1000);
+            peer.setSoTimeout(ClientConnection.SECONDS * 1000);
             TurnClient client = new TurnClient(link);
             TransportAddress relayed = client.allocate(TurnClient.UDP_PEERS);
             client.bind(CHANNEL, TransportAddress.of((InetSocketAddress) peer.getLocalSocketAddress()));

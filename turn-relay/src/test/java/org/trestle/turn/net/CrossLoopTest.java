@@ -23,23 +23,23 @@ import org.trestle.turn.stun.TransportAddress;
 @EnabledOnOs(OS.LINUX)
 final class CrossLoopTest {
     private static final int CHANNEL = 0x4000;
-    private static final int MOST_CLIENTS = 200;
+    private static final int MAX_CLIENTS = 200;
 
     /** Enough clients to make it very unlikely that all of them land on the same event loop. */
     private static final int MOVES = 40;
 
     /** A client, its connection and its relayed address. */
-    private record Caller(Link link, TurnClient client, TransportAddress relayed) {}
+    private record Caller(ClientConnection link, TurnClient client, TransportAddress relayed) {}
 
     @Test
     void peersOnTwoLoopsReachEachOther() throws Exception {
-        List<Link> links = new ArrayList<>();
+        List<ClientConnection> links = new ArrayList<>();
         try (TestRelay relay = new TestRelay(2, NetLimits.DEFAULTS, null, 56_000)) {
             @Nullable Caller[] ofLoop = new @Nullable Caller[2];
             // The kernel chooses the loop of each new five-tuple.
-            for (int i = 0; i < MOST_CLIENTS && (ofLoop[0] == null || ofLoop[1] == null); i++) {
+            for (int i = 0; i < MAX_CLIENTS && (ofLoop[0] == null || ofLoop[1] == null); i++) {
                 long before = allocations(relay, 0);
-                Link link = Link.udp(relay.udp);
+                ClientConnection link = ClientConnection.udp(relay.udp);
                 links.add(link);
                 TurnClient client = new TurnClient(link);
                 Caller caller = new Caller(link, client, client.allocate(TurnClient.UDP_PEERS));
@@ -47,7 +47,7 @@ final class CrossLoopTest {
             }
             Caller one = ofLoop[0];
             Caller other = ofLoop[1];
-            assertTrue(one != null && other != null, "all of " + MOST_CLIENTS + " clients came to one loop");
+            assertTrue(one != null && other != null, "all of " + MAX_CLIENTS + " clients came to one loop");
             one.client().bind(CHANNEL, other.relayed());
             other.client().bind(CHANNEL, one.relayed());
             for (byte i = 0; i < 20; i++) {
@@ -55,7 +55,7 @@ final class CrossLoopTest {
                 carries(other, one, new byte[] {i, 2, 2, 2});
             }
         } finally {
-            for (Link link : links) {
+            for (ClientConnection link : links) {
                 link.close();
             }
         }
@@ -66,8 +66,8 @@ final class CrossLoopTest {
      * loop.
      */
     @Test
-    void whatIsSentTwiceIsAnsweredAlike() throws Exception {
-        List<Link> links = new ArrayList<>();
+    void retransmittedRequestGetsTheSameResponse() throws Exception {
+        List<ClientConnection> links = new ArrayList<>();
         try (TestRelay relay = new TestRelay(2, NetLimits.DEFAULTS, null, 56_000)) {
             TurnClient first = client(relay, links);
             first.challenge(StunMethod.ALLOCATE, CrossLoopTest::overUdp);
@@ -79,7 +79,7 @@ final class CrossLoopTest {
                         .value(AttributeType.MOBILITY_TICKET);
             }
         } finally {
-            for (Link link : links) {
+            for (ClientConnection link : links) {
                 link.close();
             }
         }
@@ -87,9 +87,10 @@ final class CrossLoopTest {
 
     /** Sends a new client's request twice in a row and returns the response, which must arrive twice. */
     private static StunMessage twice(
-            TestRelay relay, List<Link> links, StunMethod method, Consumer<StunWriter> attributes) throws Exception {
+            TestRelay relay, List<ClientConnection> links, StunMethod method, Consumer<StunWriter> attributes)
+            throws Exception {
         TurnClient client = client(relay, links);
-        Link link = links.get(links.size() - 1);
+        ClientConnection link = links.get(links.size() - 1);
         client.challenge(method, attributes);
         byte[] request = client.request(method, attributes, true);
         link.send(request);
@@ -101,8 +102,8 @@ final class CrossLoopTest {
         return message;
     }
 
-    private static TurnClient client(TestRelay relay, List<Link> links) throws Exception {
-        Link link = Link.udp(relay.udp);
+    private static TurnClient client(TestRelay relay, List<ClientConnection> links) throws Exception {
+        ClientConnection link = ClientConnection.udp(relay.udp);
         links.add(link);
         return new TurnClient(link);
     }

@@ -13,7 +13,7 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import org.jspecify.annotations.Nullable;
 
 /** A blocking DTLS client. It retransmits its last flight until it gets a response. */
-final class DtlsLink implements Link {
+final class DtlsLink implements ClientConnection {
 
     private static final int TRIES = 100;
     private static final int REPEAT_MILLIS = 500;

@@ -94,7 +94,7 @@ final class HostileClientsTest {
         int wrong = 0;
         for (int i = 0; i < 60; i++) {
             try (Socket socket = new Socket(TestRelay.LOOPBACK, relay.tcp.getPort())) {
-                socket.setSoTimeout(Link.SECONDS * 1000);
+                socket.setSoTimeout(ClientConnection.SECONDS * 1000);
                 byte[] bytes = new byte[1 + random.nextInt(300)];
                 random.nextBytes(bytes);
                 bytes[0] = (byte) (0x80 | i);
@@ -108,9 +108,9 @@ final class HostileClientsTest {
     }
 
     @Test
-    void aFrameTooLargeForAStrangerEndsTheConnection() throws Exception {
+    void oversizedFrameBeforeAuthenticationClosesTheConnection() throws Exception {
         long before = relay.count(Count.NOT_TURN);
-        try (Link.Stream link = (Link.Stream) Link.tcp(relay.tcp)) {
+        try (ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(relay.tcp)) {
             byte[] request = new TurnClient(link).request(StunMethod.BINDING, w -> {}, false);
             byte[] large = Arrays.copyOf(request, request.length + 5_000);
             ByteBuffer.wrap(large).putShort(request.length, (short) 1).putShort(request.length + 2, (short) 60_000);
@@ -123,21 +123,21 @@ final class HostileClientsTest {
     }
 
     @Test
-    void whoSaysNothingIsClosed() throws Exception {
+    void silentConnectionIsClosed() throws Exception {
         try (TestRelay hasty = new TestRelay(
                         1, new NetLimits(60, 40, 1, 60, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
                 Socket socket = new Socket(TestRelay.LOOPBACK, hasty.tcp.getPort())) {
-            socket.setSoTimeout(Link.SECONDS * 1000);
+            socket.setSoTimeout(ClientConnection.SECONDS * 1000);
             assertEquals(-1, socket.getInputStream().read());
             assertEquals(1, hasty.count(Count.HANDSHAKE_TOO_SLOW));
         }
     }
 
     @Test
-    void whoNeverAllocatesIsClosed() throws Exception {
+    void connectionWithoutAllocationIsClosed() throws Exception {
         try (TestRelay hasty = new TestRelay(
                         1, new NetLimits(60, 40, 60, 5, 4_096, 70_000, 4, 100_000, 1_000, 1L << 30), null, 44_000);
-                Link.Stream link = (Link.Stream) Link.tcp(hasty.tcp)) {
+                ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(hasty.tcp)) {
             link.send(new TurnClient(link).request(StunMethod.BINDING, w -> {}, false));
             new TurnClient(link).received();
             assertNull(link.receive());
@@ -146,7 +146,7 @@ final class HostileClientsTest {
     }
 
     @Test
-    void oneAddressHasSoManyConnections() throws Exception {
+    void connectionsPerAddressAreLimited() throws Exception {
         long before = relay.count(Count.REFUSED_PER_ADDRESS);
         Socket[] sockets = new Socket[60];
         try {
@@ -168,7 +168,7 @@ final class HostileClientsTest {
     @Test
     void aClientThatDoesNotReadLosesPacketsAndTheRelayNoMemory() throws Exception {
         long before = relay.count(Count.DROPPED_SLOW_CLIENT);
-        try (Link.Stream link = (Link.Stream) Link.tcp(relay.tcp);
+        try (ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(relay.tcp);
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
             TurnClient client = new TurnClient(link);
             TransportAddress relayed = client.allocate(TurnClient.UDP_PEERS);
@@ -189,13 +189,13 @@ final class HostileClientsTest {
     }
 
     @Test
-    void firstMessagesOfDtlsLeaveNothing() throws Exception {
+    void dtlsClientHellosLeaveNoState() throws Exception {
         byte[] hello = clientHello();
         long before = relay.count(Count.DTLS_COOKIES);
         long refused = relay.count(Count.DTLS_REFUSED);
         long accepted = relay.count(Count.CONNECTIONS_ACCEPTED);
         try (DatagramSocket socket = new DatagramSocket(0, TestRelay.LOOPBACK)) {
-            socket.setSoTimeout(Link.SECONDS * 1000);
+            socket.setSoTimeout(ClientConnection.SECONDS * 1000);
             DatagramPacket answer = new DatagramPacket(new byte[2_000], 2_000);
             for (int i = 0; i < 20; i++) {
                 socket.send(new DatagramPacket(hello, hello.length, relay.udp));
@@ -229,7 +229,7 @@ final class HostileClientsTest {
 
     /** Returns the same ClientHello with a forged cookie. */
     private static byte[] forged(byte[] hello) {
-        DtlsHello read = DtlsHello.read(hello);
+        DtlsClientHello read = DtlsClientHello.read(hello);
         int at = read.cookieAt();
         byte[] forged = new byte[hello.length + 32];
         System.arraycopy(hello, 0, forged, 0, at);
@@ -243,7 +243,7 @@ final class HostileClientsTest {
     }
 
     @Test
-    void proxyHeadersAreTakenFromProxiesOnly() throws Exception {
+    void proxyHeadersAreAcceptedOnlyFromProxies() throws Exception {
         NetSettings plain = TestRelay.settings(1, NetLimits.DEFAULTS, 0);
         NetSettings behind = new NetSettings(
                 plain.listeners(), plain.relayIpv4(), null, 1, 0, false, NetLimits.DEFAULTS, address -> true);
@@ -278,19 +278,19 @@ final class HostileClientsTest {
             (byte) 0x96
         };
         try (TestRelay proxied = new TestRelay(behind, null, 44_000)) {
-            try (Link link = Link.tcp(proxied.tcp)) {
+            try (ClientConnection link = ClientConnection.tcp(proxied.tcp)) {
                 link.send(header);
                 new TurnClient(link).allocate(TurnClient.UDP_PEERS);
                 assertEquals(1, proxied.count(RelayCounters.Count.ALLOCATIONS_NOW));
             }
-            try (Link.Stream link = (Link.Stream) Link.tcp(proxied.tcp)) {
+            try (ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(proxied.tcp)) {
                 link.send(new TurnClient(link).request(StunMethod.BINDING, w -> {}, false));
                 endsWithout(link.socket());
             }
             assertEquals(1, proxied.count(Count.PROXY_REFUSED));
         }
         try (Socket socket = new Socket(TestRelay.LOOPBACK, relay.tcp.getPort())) {
-            socket.setSoTimeout(Link.SECONDS * 1000);
+            socket.setSoTimeout(ClientConnection.SECONDS * 1000);
             socket.getOutputStream().write(header);
             endsWithout(socket);
         }
@@ -306,7 +306,7 @@ final class HostileClientsTest {
     }
 
     private static void stillRelays() throws Exception {
-        for (Link link : List.of(Link.udp(relay.udp), Link.tcp(relay.tcp))) {
+        for (ClientConnection link : List.of(ClientConnection.udp(relay.udp), ClientConnection.tcp(relay.tcp))) {
             try (link) {
                 TurnClient client = new TurnClient(link);
                 client.allocate(TurnClient.UDP_PEERS);
@@ -316,7 +316,7 @@ final class HostileClientsTest {
     }
 
     private static void until(BooleanSupplier condition) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Link.SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(ClientConnection.SECONDS);
         while (!condition.getAsBoolean()) {
             assertTrue(System.nanoTime() < end, "it did not happen");
             Thread.onSpinWait();
@@ -326,10 +326,10 @@ final class HostileClientsTest {
     @Test
     void connectionWithoutAllocationMakesRoomForNewerOnes() throws Exception {
         try (TestRelay small = new TestRelay(1, NetLimits.DEFAULTS.withMemory(1, 1 << 20), null, 44_000);
-                Link allocated = Link.tcp(small.tcp)) {
+                ClientConnection allocated = ClientConnection.tcp(small.tcp)) {
             new TurnClient(allocated).allocate(TurnClient.UDP_PEERS);
             try (Socket idle = new Socket(TestRelay.LOOPBACK, small.tcp.getPort());
-                    Link newer = Link.tcp(small.tcp)) {
+                    ClientConnection newer = ClientConnection.tcp(small.tcp)) {
                 new TurnClient(newer).allocate(TurnClient.UDP_PEERS);
                 assertEquals(1, small.count(Count.DISPLACED));
                 assertEquals(-1, idle.getInputStream().read());

@@ -35,20 +35,20 @@ final class IcmpTest {
     private static final byte[] PORT_UNREACHABLE = {0, 0, 6, 3, 0, 0, 0, 0};
 
     private TestRelay relay;
-    private Link link;
+    private ClientConnection link;
     private TurnClient client;
     private DatagramSocket open;
     private TransportAddress closed;
 
     @BeforeEach
     void start() throws Exception {
-        assumeTrue(ErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
+        assumeTrue(IcmpErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
         relay = new TestRelay(1, NetLimits.DEFAULTS, null, 48_000);
-        link = Link.udp(relay.udp);
+        link = ClientConnection.udp(relay.udp);
         client = new TurnClient(link);
         client.allocate(TurnClient.UDP_PEERS);
         open = new DatagramSocket(0, TestRelay.LOOPBACK);
-        open.setSoTimeout(Link.SECONDS * 1000);
+        open.setSoTimeout(ClientConnection.SECONDS * 1000);
         try (DatagramSocket gone = new DatagramSocket(0, TestRelay.LOOPBACK)) {
             closed = TransportAddress.of((InetSocketAddress) gone.getLocalSocketAddress());
         }
@@ -64,7 +64,7 @@ final class IcmpTest {
     }
 
     @Test
-    void aClosedPortOfAPeerIsToldToTheClient() throws Exception {
+    void closedPeerPortIsReportedToTheClient() throws Exception {
         client.permit(closed);
         send(closed, 0);
         StunMessage indication = TurnClient.message(client.received());
@@ -96,7 +96,7 @@ final class IcmpTest {
 
     /** With ICMP forwarding disabled, the kernel queues no errors, and the client's next message is the peer's data. */
     @Test
-    void whoSwitchesThemOffHearsOfNone() throws Exception {
+    void noErrorsAreForwardedWhenDisabled() throws Exception {
         relay.close();
         NetSettings on = TestRelay.settings(1, NetLimits.DEFAULTS, 0);
         relay = new TestRelay(
@@ -105,13 +105,13 @@ final class IcmpTest {
                 null,
                 48_000);
         link.close();
-        link = Link.udp(relay.udp);
+        link = ClientConnection.udp(relay.udp);
         client = new TurnClient(link);
         client.allocate(TurnClient.UDP_PEERS);
         client.permit(closed);
         client.bind(0x4000, TransportAddress.of((InetSocketAddress) open.getLocalSocketAddress()));
         for (int i = 0; i < 20; i++) {
-            assertEquals(0, toldDuringOneRound());
+            assertEquals(0, errorsDuringOneRound());
         }
         assertEquals(0, relay.count(NetCounters.Count.ICMP_ERRORS));
     }
@@ -121,15 +121,15 @@ final class IcmpTest {
     void aFloodOfErrorsIsNotPassedOn() throws Exception {
         client.permit(closed);
         client.bind(0x4000, TransportAddress.of((InetSocketAddress) open.getLocalSocketAddress()));
-        int told = 0;
+        int reported = 0;
         while (relay.count(NetCounters.Count.ICMP_PAUSED) == 0) {
-            told += toldDuringOneRound();
+            reported += errorsDuringOneRound();
         }
-        assertTrue(told <= relay.count(NetCounters.Count.ICMP_ERRORS), told + " told");
+        assertTrue(reported <= relay.count(NetCounters.Count.ICMP_ERRORS), reported + " told");
         long before = relay.count(NetCounters.Count.ICMP_ERRORS);
         while (relay.count(NetCounters.Count.ICMP_ERRORS) == before) {
             // Errors are processed again after a second.
-            toldDuringOneRound();
+            errorsDuringOneRound();
         }
     }
 
@@ -137,17 +137,17 @@ final class IcmpTest {
      * Sends one datagram to the closed port and echoes one through the open port. Returns the number of ICMP errors
      * that the client received.
      */
-    private int toldDuringOneRound() throws IOException {
+    private int errorsDuringOneRound() throws IOException {
         send(closed, 0);
         link.send(TurnClient.channelData(0x4000, new byte[] {1, 2, 3, 4}));
         DatagramPacket packet = new DatagramPacket(new byte[10], 10);
         open.receive(packet);
         open.send(packet);
-        int told = 0;
+        int reported = 0;
         while (isIcmp(client.received())) {
-            told++;
+            reported++;
         }
-        return told;
+        return reported;
     }
 
     private static boolean isIcmp(byte[] message) {

@@ -46,17 +46,17 @@ final class LegsTest {
 
     @Test
     void udp() throws Exception {
-        relays(Link.udp(relay.udp), 9_000);
+        relays(ClientConnection.udp(relay.udp), 9_000);
     }
 
     @Test
     void tcp() throws Exception {
-        relays(Link.tcp(relay.tcp), 9_000);
+        relays(ClientConnection.tcp(relay.tcp), 9_000);
     }
 
     @Test
     void tls() throws Exception {
-        relays(Link.tls(relay.tcp, keys.client("TLS")), 9_000);
+        relays(ClientConnection.tls(relay.tcp, keys.client("TLS")), 9_000);
     }
 
     @Test
@@ -65,10 +65,10 @@ final class LegsTest {
     }
 
     /** Relays ChannelData of many sizes in both directions, checks their order, and deletes the allocation. */
-    private static void relays(Link link, int largest) throws Exception {
+    private static void relays(ClientConnection link, int largest) throws Exception {
         try (link;
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
-            peer.setSoTimeout(Link.SECONDS * 1000);
+            peer.setSoTimeout(ClientConnection.SECONDS * 1000);
             TurnClient client = new TurnClient(link);
             TransportAddress relayed = client.allocate(TurnClient.UDP_PEERS);
             client.bind(CHANNEL, TransportAddress.of((InetSocketAddress) peer.getLocalSocketAddress()));
@@ -89,10 +89,10 @@ final class LegsTest {
     }
 
     @Test
-    void aStreamMayBeCutAnywhere() throws Exception {
-        try (Link link = Link.tcp(relay.tcp);
+    void streamMayBeSplitAnywhere() throws Exception {
+        try (ClientConnection link = ClientConnection.tcp(relay.tcp);
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
-            peer.setSoTimeout(Link.SECONDS * 1000);
+            peer.setSoTimeout(ClientConnection.SECONDS * 1000);
             TurnClient client = new TurnClient(link);
             client.allocate(TurnClient.UDP_PEERS);
             client.bind(CHANNEL, TransportAddress.of((InetSocketAddress) peer.getLocalSocketAddress()));
@@ -113,10 +113,10 @@ final class LegsTest {
 
     @Test
     void connectionsToPeers() throws Exception {
-        try (Link control = Link.tcp(relay.tcp);
-                Link.Stream data = (Link.Stream) Link.tcp(relay.tcp);
+        try (ClientConnection control = ClientConnection.tcp(relay.tcp);
+                ClientConnection.Stream data = (ClientConnection.Stream) ClientConnection.tcp(relay.tcp);
                 ServerSocket peer = new ServerSocket(0, 5, TestRelay.LOOPBACK)) {
-            peer.setSoTimeout(Link.SECONDS * 1000);
+            peer.setSoTimeout(ClientConnection.SECONDS * 1000);
             TurnClient client = new TurnClient(control);
             client.allocate(TurnClient.TCP_PEERS);
             TransportAddress address = new TransportAddress(0, TransportAddress.ipv4(0x7f000001), peer.getLocalPort());
@@ -124,7 +124,7 @@ final class LegsTest {
             StunMessage connected =
                     client.ask(StunMethod.CONNECT, w -> w.xorAddress(AttributeType.XOR_PEER_ADDRESS, address));
             try (Socket atPeer = peer.accept()) {
-                atPeer.setSoTimeout(Link.SECONDS * 1000);
+                atPeer.setSoTimeout(ClientConnection.SECONDS * 1000);
                 bindConnection(data, connected.value(AttributeType.CONNECTION_ID));
                 exchangesBytes(data.socket(), atPeer);
                 data.close();
@@ -135,13 +135,13 @@ final class LegsTest {
 
     @Test
     void connectionsFromPeers() throws Exception {
-        try (Link control = Link.tcp(relay.tcp);
-                Link.Stream data = (Link.Stream) Link.tcp(relay.tcp)) {
+        try (ClientConnection control = ClientConnection.tcp(relay.tcp);
+                ClientConnection.Stream data = (ClientConnection.Stream) ClientConnection.tcp(relay.tcp)) {
             TurnClient client = new TurnClient(control);
             TransportAddress relayed = client.allocate(TurnClient.TCP_PEERS);
             client.permit(new TransportAddress(0, TransportAddress.ipv4(0x7f000001), 1));
             try (Socket peer = new Socket(TestRelay.LOOPBACK, relayed.port())) {
-                peer.setSoTimeout(Link.SECONDS * 1000);
+                peer.setSoTimeout(ClientConnection.SECONDS * 1000);
                 StunMessage attempt = TurnClient.message(client.received());
                 bindConnection(data, attempt.value(AttributeType.CONNECTION_ID));
                 exchangesBytes(data.socket(), peer);
@@ -152,41 +152,44 @@ final class LegsTest {
     }
 
     /** Binds the connection, which then carries the peer's bytes, including any sent together with the request. */
-    private static void bindConnection(Link.Stream link, byte[] id) throws Exception {
+    private static void bindConnection(ClientConnection.Stream link, byte[] id) throws Exception {
         TurnClient client = new TurnClient(link);
         client.challenge(StunMethod.CONNECTION_BIND, w -> w.value(AttributeType.CONNECTION_ID, id));
         client.ask(StunMethod.CONNECTION_BIND, w -> w.value(AttributeType.CONNECTION_ID, id));
     }
 
     private static void exchangesBytes(Socket client, Socket peer) throws Exception {
-        byte[] much = new byte[3_000_000];
-        new Random(9).nextBytes(much);
+        byte[] payload = new byte[3_000_000];
+        new Random(9).nextBytes(payload);
         Thread writer = new Thread(() -> {
             try {
-                client.getOutputStream().write(much);
+                client.getOutputStream().write(payload);
                 client.getOutputStream().flush();
             } catch (java.io.IOException e) {
                 throw new java.io.UncheckedIOException(e);
             }
         });
         writer.start();
-        byte[] arrived = new byte[much.length];
+        byte[] arrived = new byte[payload.length];
         new DataInputStream(peer.getInputStream()).readFully(arrived);
-        assertArrayEquals(much, arrived);
-        writer.join(TimeUnit.SECONDS.toMillis(Link.SECONDS));
-        peer.getOutputStream().write(much, 0, 1_000);
+        assertArrayEquals(payload, arrived);
+        writer.join(TimeUnit.SECONDS.toMillis(ClientConnection.SECONDS));
+        peer.getOutputStream().write(payload, 0, 1_000);
         byte[] back = new byte[1_000];
         new DataInputStream(client.getInputStream()).readFully(back);
-        assertArrayEquals(Arrays.copyOf(much, 1_000), back);
+        assertArrayEquals(Arrays.copyOf(payload, 1_000), back);
     }
 
     @Test
-    void anotherCertificateCounts() throws Exception {
+    void replacedCertificateIsUsed() throws Exception {
         TestKeys next = new TestKeys("next.test");
         try (TestRelay own = new TestRelay(1, NetLimits.DEFAULTS, TurnTls.of(keys.keys()), 36_000)) {
-            Link.tls(own.tcp, keys.client("TLS")).close();
-            own.server.use(TurnTls.of(next.keys())).toCompletableFuture().get(Link.SECONDS, TimeUnit.SECONDS);
-            try (Link link = Link.tls(own.tcp, next.client("TLS"))) {
+            ClientConnection.tls(own.tcp, keys.client("TLS")).close();
+            own.server
+                    .use(TurnTls.of(next.keys()))
+                    .toCompletableFuture()
+                    .get(ClientConnection.SECONDS, TimeUnit.SECONDS);
+            try (ClientConnection link = ClientConnection.tls(own.tcp, next.client("TLS"))) {
                 new TurnClient(link).allocate(TurnClient.UDP_PEERS);
             }
         }

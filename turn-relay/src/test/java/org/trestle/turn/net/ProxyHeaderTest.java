@@ -16,7 +16,7 @@ final class ProxyHeaderTest {
     private static final String IPV4 = SIGNATURE + "2111000cc0000201c63364070d05" + "0d96";
 
     @Test
-    void readsWhoIsBehind() {
+    void readsTheClientAddress() {
         ProxyHeader header = read(IPV4);
         assertNotNull(header);
         assertEquals(28, header.length());
@@ -41,7 +41,7 @@ final class ProxyHeaderTest {
     }
 
     @Test
-    void aProxyMaySpeakForItself() {
+    void acceptsTheLocalCommand() {
         ProxyHeader header = read(SIGNATURE + "20000000");
         assertNotNull(header);
         assertEquals(16, header.length());
@@ -49,11 +49,11 @@ final class ProxyHeaderTest {
     }
 
     @Test
-    void refusesWhatIsNone() {
-        assertSame(ProxyHeader.WRONG, read("0d0a0d0b"));
-        assertSame(ProxyHeader.WRONG, read("00010000"));
-        assertSame(ProxyHeader.WRONG, read(SIGNATURE + "1111000c"), "version 1");
-        assertSame(ProxyHeader.WRONG, read(SIGNATURE + "2111ffff"), "65,551 bytes");
+    void rejectsInvalidHeaders() {
+        assertSame(ProxyHeader.INVALID, read("0d0a0d0b"));
+        assertSame(ProxyHeader.INVALID, read("00010000"));
+        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "1111000c"), "version 1");
+        assertSame(ProxyHeader.INVALID, read(SIGNATURE + "2111ffff"), "65,551 bytes");
         ProxyHeader cut = read(SIGNATURE + "2111000800000000" + "00000000");
         assertNotNull(cut);
         assertNull(cut.source(), "too short for its addresses");

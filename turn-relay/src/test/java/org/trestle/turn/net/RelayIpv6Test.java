@@ -66,22 +66,22 @@ final class RelayIpv6Test {
 
     @Test
     void udp() throws Exception {
-        relays(Link.udp(relay.udp));
+        relays(ClientConnection.udp(relay.udp));
     }
 
     @Test
     void tcp() throws Exception {
-        relays(Link.tcp(relay.tcp));
+        relays(ClientConnection.tcp(relay.tcp));
     }
 
     @Test
-    void aClosedPortOfAPeerIsToldToTheClient() throws Exception {
-        assumeTrue(ErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
+    void closedPeerPortIsReportedToTheClient() throws Exception {
+        assumeTrue(IcmpErrorQueue.available(), "JNA cannot be loaded on this machine: ICMP errors are not read");
         TransportAddress closed;
         try (DatagramSocket gone = new DatagramSocket(0, loopback)) {
             closed = TransportAddress.of((InetSocketAddress) gone.getLocalSocketAddress());
         }
-        try (Link link = Link.udp(relay.udp)) {
+        try (ClientConnection link = ClientConnection.udp(relay.udp)) {
             TurnClient client = ipv6Client(link);
             client.permit(closed);
             ByteBuf out = Unpooled.buffer();
@@ -97,7 +97,7 @@ final class RelayIpv6Test {
         }
     }
 
-    private static TurnClient ipv6Client(Link link) throws Exception {
+    private static TurnClient ipv6Client(ClientConnection link) throws Exception {
         TurnClient client = new TurnClient(link);
         client.challenge(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, TurnClient.UDP_PEERS));
         client.ask(
@@ -107,10 +107,10 @@ final class RelayIpv6Test {
         return client;
     }
 
-    private static void relays(Link link) throws Exception {
+    private static void relays(ClientConnection link) throws Exception {
         try (link;
                 DatagramSocket peer = new DatagramSocket(0, loopback)) {
-            peer.setSoTimeout(Link.SECONDS * 1000);
+            peer.setSoTimeout(ClientConnection.SECONDS * 1000);
             TurnClient client = ipv6Client(link);
             client.bind(CHANNEL, TransportAddress.of((InetSocketAddress) peer.getLocalSocketAddress()));
             byte[] payload = {1, 2, 3, 4, 5};

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.policy.AccountQuotas;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.NonceSecret;
 import org.trestle.turn.relay.PeerPolicy;
 import org.trestle.turn.relay.PortPool;
-import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelayClock;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelayCredentials;
-import org.trestle.turn.relay.RelayEvents;
+import org.trestle.turn.relay.RelayEventListener;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
@@ -52,7 +52,7 @@ final class TestRelay implements AutoCloseable {
         server = RelayServer.start(
                         settings,
                         tls,
-                        (loop, sockets, neighbours, executor) -> new Relay.Parts(
+                        (loop, sockets, neighbours, executor) -> new Relay.Dependencies(
                                 relay,
                                 sockets,
                                 ports,
@@ -60,9 +60,9 @@ final class TestRelay implements AutoCloseable {
                                 new OneUser(),
                                 new EveryPeer(),
                                 quotas,
-                                Alternates.NONE,
+                                AlternateServers.NONE,
                                 neighbours,
-                                RelayEvents.NONE,
+                                RelayEventListener.NONE,
                                 RelayClock.SYSTEM,
                                 PooledByteBufAllocator.DEFAULT))
                 .toCompletableFuture()
@@ -110,7 +110,7 @@ final class TestRelay implements AutoCloseable {
     /** Every peer may be reached. */
     private static final class EveryPeer implements PeerPolicy {
         @Override
-        public @Nullable String refuses(long high, long low, int port, boolean tcp) {
+        public @Nullable String denialReason(long high, long low, int port, boolean tcp) {
             return null;
         }
 
@@ -120,27 +120,27 @@ final class TestRelay implements AutoCloseable {
         }
 
         @Override
-        public long changes() {
+        public long version() {
             return 0;
         }
     }
 
     /** Knows one user. */
     private static final class OneUser implements RelayCredentials {
-        private final Known known = new Known(USER, USER, List.of(new Password()), List.of(), Long.MAX_VALUE);
+        private final KnownUser known = new KnownUser(USER, USER, List.of(new Password()), List.of(), Long.MAX_VALUE);
 
         @Override
-        public Answer byName(byte[] username) {
+        public LookupResult byName(byte[] username) {
             return USER.equals(new String(username, StandardCharsets.UTF_8)) ? known : unknown();
         }
 
         @Override
-        public Answer byHash(byte[] userHash) {
+        public LookupResult byHash(byte[] userHash) {
             return unknown();
         }
 
-        private static Answer unknown() {
-            return new Unknown(Refusal.UNKNOWN_USER, "", List.of());
+        private static LookupResult unknown() {
+            return new UnknownUser(RelayRefusal.UNKNOWN_USER, "", List.of());
         }
     }
 

@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
@@ -29,13 +29,13 @@ final class TurnClient {
     private static final byte[] KEY =
             LongTermKey.of(PasswordAlgorithm.MD5, TestRelay.USER, TestRelay.REALM, TestRelay.PASSWORD);
 
-    private final Link link;
+    private final ClientConnection link;
     private final StunWriter writer = new StunWriter();
-    private final Integrity integrity = new Integrity();
+    private final MessageIntegrity integrity = new MessageIntegrity();
     private byte[] nonce = new byte[0];
     private long transaction;
 
-    TurnClient(Link link) {
+    TurnClient(ClientConnection link) {
         this.link = link;
     }
 

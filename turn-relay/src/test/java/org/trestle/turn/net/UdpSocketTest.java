@@ -37,12 +37,12 @@ final class UdpSocketTest {
     private final MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
     private final IoEventLoop executor = group.next();
     private final NetCounters counters = new NetCounters();
-    private DatagramLoop loop;
+    private DatagramBatcher loop;
     private DatagramSocket client;
 
     @BeforeEach
     void open() throws Exception {
-        loop = on(() -> new DatagramLoop(executor, counters));
+        loop = on(() -> new DatagramBatcher(executor, counters));
         client = new DatagramSocket(0, InetAddress.getLoopbackAddress());
         client.setSoTimeout(SECONDS * 1000);
     }
@@ -117,7 +117,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void runsThatTheKernelPutTogetherComeApart() throws Exception {
+    void coalescedDatagramsAreSplit() throws Exception {
         BlockingQueue<byte[]> received = new LinkedBlockingQueue<>();
         UdpSocket receiver = on(() -> UdpSocket.open(loop, any(), OPTIONS, (view, high, low, port) -> {
             byte[] bytes = new byte[view.readableBytes()];
@@ -149,7 +149,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void runsThatWaitWhileCoalescingEndsComeApartToo() throws Exception {
+    void queuedRunsAreSplitWhileCoalescingIsDisabled() throws Exception {
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
         UdpSocket receiver = on(
                 () -> UdpSocket.open(loop, any(), OPTIONS, (view, high, low, port) -> sizes.add(view.readableBytes())));
@@ -204,7 +204,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void whatCannotBeSentIsCountedAndTheRestGoes() throws Exception {
+    void failedDatagramIsCountedAndTheRestIsSent() throws Exception {
         UdpSocket socket = echo();
         TransportAddress to = TransportAddress.of(local());
         long before = counters.get(NetCounters.Count.DATAGRAMS_NOT_SENT);
@@ -220,7 +220,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void aClosedSocketSendsWhatWaitedAndItsPortIsFree() throws Exception {
+    void closeFlushesQueuedDatagramsAndFreesThePort() throws Exception {
         UdpSocket socket = echo();
         InetSocketAddress address = socket.localAddress();
         TransportAddress to = TransportAddress.of(local());

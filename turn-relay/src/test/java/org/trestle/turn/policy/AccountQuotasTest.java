@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.trestle.turn.relay.Refusal;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.stun.TransportAddress;
 
 final class AccountQuotasTest {
@@ -18,14 +18,14 @@ final class AccountQuotasTest {
 
     @Test
     void oneMoreThanAllowedIsRefusedAndTakesNothing() {
-        assertNull(quotas.take("alice", CLIENT));
-        assertNull(quotas.take("alice", CLIENT));
-        assertEquals(Refusal.USER_QUOTA, quotas.take("alice", CLIENT));
-        assertNull(quotas.take("bob", CLIENT));
-        assertEquals(Refusal.TOTAL_QUOTA, quotas.take("carol", CLIENT));
+        assertNull(quotas.acquire("alice", CLIENT));
+        assertNull(quotas.acquire("alice", CLIENT));
+        assertEquals(RelayRefusal.USER_QUOTA, quotas.acquire("alice", CLIENT));
+        assertNull(quotas.acquire("bob", CLIENT));
+        assertEquals(RelayRefusal.TOTAL_QUOTA, quotas.acquire("carol", CLIENT));
         assertEquals(Map.of("alice", 2, "bob", 1), quotas.byAccount());
-        quotas.giveBack("alice", CLIENT);
-        assertNull(quotas.take("carol", CLIENT));
+        quotas.release("alice", CLIENT);
+        assertNull(quotas.acquire("carol", CLIENT));
         assertEquals(3, quotas.total());
     }
 
@@ -33,38 +33,38 @@ final class AccountQuotasTest {
     @Test
     void oneMoreThanAllowedOfAnAddressIsRefusedAndTakesNothing() {
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(10, 2, 2, 0, 0));
-        assertNull(quotas.take("alice", CLIENT));
-        assertNull(quotas.take("bob", CLIENT.withPort(2)));
-        assertEquals(Refusal.ADDRESS_QUOTA, quotas.take("carol", CLIENT.withPort(3)));
-        assertNull(quotas.take("carol", OTHER));
+        assertNull(quotas.acquire("alice", CLIENT));
+        assertNull(quotas.acquire("bob", CLIENT.withPort(2)));
+        assertEquals(RelayRefusal.ADDRESS_QUOTA, quotas.acquire("carol", CLIENT.withPort(3)));
+        assertNull(quotas.acquire("carol", OTHER));
         assertEquals(3, quotas.total());
         assertEquals(Map.of("alice", 1, "bob", 1, "carol", 1), quotas.byAccount());
-        quotas.giveBack("bob", CLIENT.withPort(2));
-        assertNull(quotas.take("carol", CLIENT));
-        quotas.giveBack("alice", CLIENT);
-        quotas.giveBack("carol", CLIENT);
-        quotas.giveBack("carol", OTHER);
+        quotas.release("bob", CLIENT.withPort(2));
+        assertNull(quotas.acquire("carol", CLIENT));
+        quotas.release("alice", CLIENT);
+        quotas.release("carol", CLIENT);
+        quotas.release("carol", OTHER);
         assertEquals(0, quotas.addresses());
     }
 
     @Test
     void nothingIsLeftAfterManyCycles() {
         for (int i = 0; i < 10_000; i++) {
-            assertNull(quotas.take("user" + i, CLIENT));
-            quotas.giveBack("user" + i, CLIENT);
+            assertNull(quotas.acquire("user" + i, CLIENT));
+            quotas.release("user" + i, CLIENT);
         }
         assertEquals(0, quotas.total());
         assertEquals(Map.of(), quotas.byAccount());
-        quotas.giveBack("nobody", CLIENT);
+        quotas.release("nobody", CLIENT);
         assertEquals(0, quotas.total());
     }
 
     @Test
     void theAllocationsOfAnAccountShareItsBandwidth() {
-        assertNull(quotas.take("alice", CLIENT));
+        assertNull(quotas.acquire("alice", CLIENT));
         var bucket = quotas.bandwidth("alice");
         assertNotNull(bucket);
-        assertNull(quotas.take("alice", CLIENT));
+        assertNull(quotas.acquire("alice", CLIENT));
         assertSame(bucket, quotas.bandwidth("alice"));
         assertNull(quotas.bandwidth("bob"));
         assertNull(quotas.totalBandwidth());

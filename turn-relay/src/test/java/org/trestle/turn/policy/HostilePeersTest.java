@@ -99,7 +99,7 @@ final class HostilePeersTest {
     }
 
     @Test
-    void everybodyElseMayBeAPeer() {
+    void publicAddressesAreAllowed() {
         for (String address : PUBLIC) {
             assertNull(refusal(defaults, address, 9), address);
         }
@@ -190,8 +190,8 @@ final class HostilePeersTest {
     private static PeerRules rules(List<String> deny, List<String> allow, boolean loopback) {
         return new PeerRules(
                 new PeerRules.Settings(
-                        allow.stream().map(Network::of).toList(),
-                        deny.stream().map(Network::of).toList(),
+                        allow.stream().map(IpNetwork::of).toList(),
+                        deny.stream().map(IpNetwork::of).toList(),
                         loopback,
                         Set.of(address("198.41.0.1").ip()),
                         Set.of(address("198.41.0.1").ip()),
@@ -211,6 +211,6 @@ final class HostilePeersTest {
 
     private static @Nullable String refusal(PeerRules rules, String ip, int port) {
         TransportAddress address = address(ip);
-        return rules.refuses(address.high(), address.low(), port, false);
+        return rules.denialReason(address.high(), address.low(), port, false);
     }
 }

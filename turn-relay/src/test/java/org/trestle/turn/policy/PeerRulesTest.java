@@ -40,8 +40,8 @@ final class PeerRulesTest {
     private static PeerRules.Settings settings(List<String> allow, List<String> deny, boolean loopback, String... own) {
         Set<InetAddress> addresses = Arrays.stream(own).map(PeerRulesTest::ip).collect(Collectors.toSet());
         return new PeerRules.Settings(
-                allow.stream().map(Network::of).toList(),
-                deny.stream().map(Network::of).toList(),
+                allow.stream().map(IpNetwork::of).toList(),
+                deny.stream().map(IpNetwork::of).toList(),
                 loopback,
                 addresses,
                 addresses,
@@ -59,7 +59,7 @@ final class PeerRulesTest {
     }
 
     @Test
-    void addressesThatNobodyHasAreNotRelayed() {
+    void unassignedAddressesAreDenied() {
         PeerRules rules = rules(List.of(), List.of(), false);
         for (String peer : List.of(
                 "::ffff:0:a00:1", "::ffff:0:a9fe:a9fe", "4000::1", "e000::1", "400::1", "1000::7f00:1", "::1:0:0:1")) {
@@ -70,7 +70,7 @@ final class PeerRulesTest {
 
     private static @Nullable String refusal(PeerRules rules, String peer, int port) {
         TransportAddress address = TransportAddress.of(ip(peer), 0);
-        return rules.refuses(address.high(), address.low(), port, false);
+        return rules.denialReason(address.high(), address.low(), port, false);
     }
 
     private static void refuses(PeerRules rules, String peer) {
@@ -159,7 +159,7 @@ final class PeerRulesTest {
     }
 
     @Test
-    void whatIsAllowedIsOpenAndWhatIsDeniedCountsMore() {
+    void denyListOverridesAllowList() {
         PeerRules rules = rules(List.of("10.0.0.0/8", "fd00::/8"), List.of("10.9.0.0/16", "8.8.8.0/24"), false);
         assertNull(refusal(rules, "10.1.2.3", PORT));
         assertNull(refusal(rules, "::ffff:10.1.2.3", PORT));
@@ -170,7 +170,7 @@ final class PeerRulesTest {
     }
 
     @Test
-    void anAddressThatCarriesAnotherNeedsBothToBeOpen() {
+    void embeddedIpv4AddressMustBeAllowedToo() {
         PeerRules rules = rules(List.of("64:ff9b::/96", "2002::/16", "2001::/32"), List.of("8.8.8.0/24"), false);
         assertNull(refusal(rules, "64:ff9b::909:909", PORT));
         assertNull(refusal(rules, "2002:909:909::1", PORT));
@@ -193,7 +193,7 @@ final class PeerRulesTest {
     }
 
     @Test
-    void ofThisMachineOnlyRelayedPortsAreOpen() {
+    void onlyRelayedPortsOfThisHostAreAllowed() {
         PeerRules rules = rules(List.of("0.0.0.0/0"), List.of(), false);
         for (String own : List.of(OWN, "10.0.0.5")) {
             for (int port : new int[] {22, 3478, 5222, 23999, 30000}) {
@@ -272,7 +272,7 @@ final class PeerRulesTest {
     void anAddressThatThisMachineGetsLaterIsItsOwn() {
         PeerRules rules = rules(List.of(), List.of(), false);
         assertNull(refusal(rules, "198.41.7.7", 22));
-        rules.machineHas(Set.of(ip(OWN), ip("198.41.7.7")));
+        rules.setHostAddresses(Set.of(ip(OWN), ip("198.41.7.7")));
         assertNotNull(refusal(rules, "198.41.7.7", 22));
         assertNotNull(refusal(rules, OWN, 22));
         assertNull(refusal(rules, OWN, 24000));

@@ -21,9 +21,9 @@ final class AllocateTest {
     private final SimRelay sim = new SimRelay();
 
     @Test
-    void anAllocationTellsItsAddressesAndLifetime() {
-        Client client = sim.client();
-        Reply reply = client.allocate();
+    void responseContainsAddressesAndLifetime() {
+        SimTurnClient client = sim.client();
+        StunResponse reply = client.allocate();
         assertTrue(reply.isSuccess());
         assertTrue(reply.isSignedWith(client.key()));
         assertTrue(sim.ports.contains(reply.relayedPort()));
@@ -36,15 +36,15 @@ final class AllocateTest {
 
     @Test
     void aRetransmittedAllocateIsAnsweredAlike() {
-        Client client = sim.client().challenged();
+        SimTurnClient client = sim.client().challenged();
         byte[] request = client.signed(
                 StunMethod.ALLOCATE,
                 99,
-                w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+                w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                         .value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
-        Reply first = client.exchange(sim.buffer(request));
+        StunResponse first = client.exchange(sim.buffer(request));
         sim.clock.pass(0.5);
-        Reply second = client.exchange(sim.buffer(request));
+        StunResponse second = client.exchange(sim.buffer(request));
         assertArrayEquals(first.bytes(), second.bytes());
         assertEquals(2, sim.ports.inUse());
         assertEquals(2, sim.quotas.total(), "the allocation and what it reserved");
@@ -52,14 +52,14 @@ final class AllocateTest {
 
     @Test
     void aSecondAllocateIsAMismatch() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         assertEquals(437, client.allocate().error());
     }
 
     @Test
     void theFiveTupleIsFreeAsSoonAsItsAllocationIsDeleted() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         assertEquals(0, client.refresh(0).number(AttributeType.LIFETIME));
         sim.assertEmpty();
@@ -70,7 +70,7 @@ final class AllocateTest {
 
     @Test
     void requestedTransportIsNeededAndMustBeUdpOrTcpOverAStream() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         assertEquals(400, client.ask(StunMethod.ALLOCATE, w -> {}).error());
         assertEquals(
                 442,
@@ -78,18 +78,20 @@ final class AllocateTest {
                         .error());
         assertEquals(
                 400,
-                client.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.TCP_PEERS))
+                client.ask(
+                                StunMethod.ALLOCATE,
+                                w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS))
                         .error());
         sim.assertEmpty();
     }
 
     @Test
-    void lifetimesLieBetweenTheDefaultAndTheGreatest() {
+    void lifetimeIsClampedBetweenDefaultAndMaximum() {
         assertEquals(600, lifetimeFor(10));
         assertEquals(600, lifetimeFor(599));
         assertEquals(1800, lifetimeFor(1800));
         assertEquals(3600, lifetimeFor(-1));
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         assertEquals(600, client.refresh(5).number(AttributeType.LIFETIME));
         assertEquals(3600, client.refresh(100_000).number(AttributeType.LIFETIME));
@@ -103,7 +105,7 @@ final class AllocateTest {
 
     @Test
     void anAllocationEndsWithItsLifetimeAndNotBefore() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         sim.tickAfter(599);
         assertEquals(1, sim.quotas.total());
@@ -117,8 +119,8 @@ final class AllocateTest {
     }
 
     @Test
-    void whatHasExpiredIsNotUsedHoweverLateTheTickIs() {
-        Client client = sim.client();
+    void expiredAllocationIsUnusableBeforeTheNextTick() {
+        SimTurnClient client = sim.client();
         TransportAddress peer = SimRelay.address("9.9.9.9", 9);
         int port = client.allocate().relayedPort();
         client.permit(peer);
@@ -132,7 +134,7 @@ final class AllocateTest {
 
     @Test
     void ipv6IsGivenWhenAskedFor() {
-        Reply reply = sim.client().allocate(w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV6));
+        StunResponse reply = sim.client().allocate(w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV6));
         assertEquals(SimRelay.PUBLIC6.withPort(reply.relayedPort()), reply.address(AttributeType.XOR_RELAYED_ADDRESS));
     }
 
@@ -152,14 +154,14 @@ final class AllocateTest {
     }
 
     @Test
-    void bothFamiliesAtOnceAndEachMayBeGivenUp() {
-        Client client = sim.client();
-        Reply reply = client.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, IPV6));
+    void eachFamilyOfADualAllocationCanBeDeleted() {
+        SimTurnClient client = sim.client();
+        StunResponse reply = client.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, IPV6));
         List<TransportAddress> relayed = reply.addresses(AttributeType.XOR_RELAYED_ADDRESS);
         assertEquals(2, relayed.size());
         assertTrue(relayed.get(0).isIpv4());
         assertFalse(relayed.get(1).isIpv4());
-        Reply half = client.ask(
+        StunResponse half = client.ask(
                 StunMethod.REFRESH,
                 w -> w.number(AttributeType.LIFETIME, 0).number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV4));
         assertTrue(half.isSuccess());
@@ -181,10 +183,11 @@ final class AllocateTest {
 
     @Test
     void eachFamilyIsRefreshedOnItsOwn() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, IPV6));
         sim.tickAfter(400);
-        Reply reply = client.ask(StunMethod.REFRESH, w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV6));
+        StunResponse reply =
+                client.ask(StunMethod.REFRESH, w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV6));
         assertEquals(600, reply.number(AttributeType.LIFETIME));
         sim.tickAfter(300);
         assertEquals(1, sim.ports.inUse());
@@ -196,21 +199,21 @@ final class AllocateTest {
     }
 
     @Test
-    void anotherUsersRepetitionIsNoRepetition() {
-        Client client = sim.client().challenged();
+    void sameTransactionOfAnotherUserIsNotARetransmission() {
+        SimTurnClient client = sim.client().challenged();
         byte[] nonce = client.nonce;
         client.exchange(sim.buffer(client.signed(
-                StunMethod.ALLOCATE, 99, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS))));
+                StunMethod.ALLOCATE, 99, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS))));
         client.as("bob", "builder").nonce = nonce;
-        Reply reply = client.exchange(sim.buffer(client.signed(
-                StunMethod.ALLOCATE, 99, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS))));
+        StunResponse reply = client.exchange(sim.buffer(client.signed(
+                StunMethod.ALLOCATE, 99, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS))));
         assertEquals(437, reply.error());
     }
 
     @Test
     void oneOfBothFamiliesIsEnough() {
         sim.sockets.ipv6 = false;
-        Reply reply = sim.client().allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, IPV6));
+        StunResponse reply = sim.client().allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, IPV6));
         assertEquals(1, reply.addresses(AttributeType.XOR_RELAYED_ADDRESS).size());
         assertEquals(0x02000428, reply.number(AttributeType.ADDRESS_ERROR_CODE));
     }
@@ -254,17 +257,17 @@ final class AllocateTest {
 
     @Test
     void anEvenPortAndItsReservedNeighbour() {
-        Client first = sim.client();
-        Reply reply = first.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
+        SimTurnClient first = sim.client();
+        StunResponse reply = first.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
         byte[] token = reply.message().value(AttributeType.RESERVATION_TOKEN);
         int port = reply.relayedPort();
         assertEquals(0, port & 1);
-        Client thief = sim.client().as("bob", "builder");
+        SimTurnClient thief = sim.client().as("bob", "builder");
         assertEquals(
                 508,
                 thief.allocate(w -> w.value(AttributeType.RESERVATION_TOKEN, token))
                         .error());
-        Client second = sim.client();
+        SimTurnClient second = sim.client();
         assertEquals(
                 port + 1,
                 second.allocate(w -> w.value(AttributeType.RESERVATION_TOKEN, token))
@@ -281,8 +284,8 @@ final class AllocateTest {
 
     @Test
     void aReservationThatNobodyUsesEnds() {
-        Client client = sim.client();
-        Reply reply = client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
+        SimTurnClient client = sim.client();
+        StunResponse reply = client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
         byte[] token = reply.message().value(AttributeType.RESERVATION_TOKEN);
         client.refresh(0);
         assertEquals(1, sim.ports.inUse());
@@ -297,7 +300,7 @@ final class AllocateTest {
     }
 
     @Test
-    void portsThatOtherProgramsHoldArePassedBy() {
+    void portsHeldByOtherProgramsAreSkipped() {
         sim.ports = new PortPool(24000, 24003, new java.security.SecureRandom());
         sim.sockets.takenByOthers.addAll(List.of(24000, 24001, 24003));
         assertEquals(24002, sim.client().allocate().relayedPort());
@@ -306,10 +309,10 @@ final class AllocateTest {
     }
 
     @Test
-    void drainingSendsClientsToALivingRelay() {
+    void drainingRedirectsToARunningRelay() {
         TransportAddress other = SimRelay.address("198.41.0.2", 3478);
         @Nullable TransportAddress[] alternate = {other};
-        sim.alternates = new Alternates() {
+        sim.alternates = new AlternateServers() {
             @Override
             public boolean isDraining() {
                 return true;
@@ -321,11 +324,11 @@ final class AllocateTest {
             }
 
             @Override
-            public @Nullable TransportAddress withRoomFor(FiveTuple client) {
+            public @Nullable TransportAddress alternateWithCapacity(FiveTuple client) {
                 return null;
             }
         };
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         assertSentTo198_41_0_2(client.allocate());
         alternate[0] = null;
         assertEquals(508, client.allocate().error());
@@ -335,7 +338,7 @@ final class AllocateTest {
     @Test
     void aFullRelaySendsClientsToOneWithRoom() {
         @Nullable TransportAddress[] roomy = {SimRelay.address("198.41.0.2", 3478)};
-        sim.alternates = new Alternates() {
+        sim.alternates = new AlternateServers() {
             @Override
             public boolean isDraining() {
                 return false;
@@ -347,7 +350,7 @@ final class AllocateTest {
             }
 
             @Override
-            public @Nullable TransportAddress withRoomFor(FiveTuple client) {
+            public @Nullable TransportAddress alternateWithCapacity(FiveTuple client) {
                 return roomy[0];
             }
         };
@@ -355,7 +358,7 @@ final class AllocateTest {
         sim.ports = new PortPool(24000, 24000, new SeededRandom(1));
         assertTrue(sim.client().allocate().isSuccess());
         assertEquals(486, sim.client().allocate().error(), "what a user may have is no matter of room");
-        Client other = sim.client().as("bob", "builder");
+        SimTurnClient other = sim.client().as("bob", "builder");
         assertSentTo198_41_0_2(other.allocate());
         assertEquals("FULL bob: no free relay port, sent to 198.41.0.2:3478", sim.lastRefusal());
         roomy[0] = null;
@@ -363,7 +366,7 @@ final class AllocateTest {
         assertEquals(1, sim.quotas.total());
     }
 
-    private static void assertSentTo198_41_0_2(Reply reply) {
+    private static void assertSentTo198_41_0_2(StunResponse reply) {
         assertEquals(300, reply.error());
         byte[] value = reply.message().value(AttributeType.ALTERNATE_SERVER);
         assertArrayEquals(new byte[] {0, 1, 13, (byte) 150, (byte) 198, 41, 0, 2}, value);

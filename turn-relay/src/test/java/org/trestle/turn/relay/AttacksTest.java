@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.turn.policy.AccountQuotas;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunClass;
@@ -51,7 +51,7 @@ final class AttacksTest {
 
     @Test
     void cve2018And4056To4059_ourOwnPortsAreNotReachableByDefault() {
-        Client client = guarded().client();
+        SimTurnClient client = guarded().client();
         int port = client.allocate().relayedPort();
         assertEquals(403, client.permit(SimRelay.address("127.0.0.1", 0)).error());
         for (int own : new int[] {22, 3478, 5222, 5223, 5290}) {
@@ -68,17 +68,17 @@ final class AttacksTest {
     /** Allocating until the relay holds the same port number as a service must not make that service reachable. */
     @Test
     void ssrf_aRelayedPortOpensNeitherItsNumberInTcpNorInTheOtherFamily() {
-        Client udp = guarded(sim.ports).client();
+        SimTurnClient udp = guarded(sim.ports).client();
         int held = udp.allocate().relayedPort();
-        Client other = sim.client();
+        SimTurnClient other = sim.client();
         other.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, 2 << 24));
         assertTrue(other.bind(0x4000, SimRelay.PUBLIC4.withPort(held)).isSuccess(), "relay to relay");
         assertEquals(403, other.bind(0x4001, SimRelay.PUBLIC6.withPort(held)).error());
         assertTrue(other.permit(SimRelay.PUBLIC6).isSuccess());
         other.send(SimRelay.PUBLIC6.withPort(held), "x");
         assertEquals(1, sim.dropped(DropReason.PEER_DENIED));
-        Client tcp = sim.client(Transport.TCP, "203.0.113.7");
-        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.TCP_PEERS));
+        SimTurnClient tcp = sim.client(Transport.TCP, "203.0.113.7");
+        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS));
         TransportAddress service = SimRelay.PUBLIC4.withPort(held);
         assertEquals(
                 403,
@@ -90,14 +90,14 @@ final class AttacksTest {
     /** A service may take over a released relay port while a channel to it remains valid for minutes. */
     @Test
     void ssrf_aChannelToARelayedPortIsOverWhenThePortIs() {
-        Client peer = guarded(sim.ports).client();
+        SimTurnClient peer = guarded(sim.ports).client();
         int held = peer.allocate().relayedPort();
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         int port = client.allocate().relayedPort();
         client.bind(0x4000, SimRelay.PUBLIC4.withPort(held));
         client.channelData(0x4000, "to the other client");
         assertEquals(1, sim.socket(port).sent.size());
-        Client third = sim.client();
+        SimTurnClient third = sim.client();
         third.allocate();
         third.refresh(0);
         client.channelData(0x4000, "another port was given back");
@@ -110,7 +110,7 @@ final class AttacksTest {
 
     @Test
     void cve2020And4067_paddingIsZeroAndNotWhatWasInMemory() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         int port = client.allocate().relayedPort();
         client.permit(PEER);
         ByteBuf marked = sim.allocator.heapBuffer(256);
@@ -134,10 +134,10 @@ final class AttacksTest {
 
     @Test
     void cve2020And26262_zeroAddressesAreNotReachableByAnyRequest() {
-        Client udp = guarded().client();
+        SimTurnClient udp = guarded().client();
         udp.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, 2 << 24));
-        Client tcp = sim.client(Transport.TCP, "203.0.113.7");
-        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.TCP_PEERS));
+        SimTurnClient tcp = sim.client(Transport.TCP, "203.0.113.7");
+        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS));
         for (String zero : List.of("0.0.0.0", "0.0.0.1", "127.0.0.1")) {
             TransportAddress peer = SimRelay.address(zero, 80);
             assertEquals(403, udp.permit(peer).error());
@@ -159,7 +159,7 @@ final class AttacksTest {
 
     @Test
     void cve2026And27624_ipv4InIpv6IsNoWayAroundADenial() {
-        Client client = guarded().client();
+        SimTurnClient client = guarded().client();
         client.allocate(w -> w.number(AttributeType.ADDITIONAL_ADDRESS_FAMILY, 2 << 24));
         for (String form : List.of(
                 "::127.0.0.1",
@@ -180,7 +180,7 @@ final class AttacksTest {
     }
 
     /** Sends a request with ::ffff:a.b.c.d in an IPv6 address attribute. */
-    private static Reply mapped(Client client, StunMethod method, String ip) {
+    private static StunResponse mapped(SimTurnClient client, StunMethod method, String ip) {
         TransportAddress peer = SimRelay.address(ip, 80);
         return client.ask(method, w -> {
             byte[] value = new byte[20];
@@ -193,7 +193,7 @@ final class AttacksTest {
 
     @Test
     void coturn6c13608c_networksThatEndInsideAByteAreComparedWhole() {
-        Network range = Network.of("2001:db8:1:f000::/55");
+        IpNetwork range = IpNetwork.of("2001:db8:1:f000::/55");
         TransportAddress between = SimRelay.address("2001:db8:1:f1ff::1", 0);
         TransportAddress after = SimRelay.address("2001:db8:1:f200::1", 0);
         TransportAddress before = SimRelay.address("2001:db8:1:efff:ffff::", 0);
@@ -204,20 +204,20 @@ final class AttacksTest {
 
     @Test
     void coturnAb762f33_attributesAfterTheIntegrityAreNotObeyed() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         byte[] signed = client.signed(StunMethod.REFRESH, 700, w -> {});
         ByteBuf longer = sim.buffer(signed);
         longer.writeShort(AttributeType.LIFETIME).writeShort(4).writeInt(0);
         longer.setShort(2, longer.readableBytes() - 20);
-        Reply reply = client.exchange(longer);
+        StunResponse reply = client.exchange(longer);
         assertEquals(600, reply.number(AttributeType.LIFETIME));
         assertEquals(1, sim.quotas.total());
     }
 
     @Test
     void coturn4adbd82e_evenPortCyclesLeakNoPort() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         for (int i = 0; i < 10_000; i++) {
             assertTrue(client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[1]))
                     .isSuccess());
@@ -229,18 +229,18 @@ final class AttacksTest {
     @Test
     void coturn3c5b2615_aResumableAllocationKeepsItsQuotaAndResumesOnce() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1, 0, 0));
-        Client first = sim.client(Transport.TCP, "203.0.113.7");
+        SimTurnClient first = sim.client(Transport.TCP, "203.0.113.7");
         byte[] ticket = first.allocate(w -> w.flag(AttributeType.MOBILITY_TICKET))
                 .message()
                 .value(AttributeType.MOBILITY_TICKET);
-        sim.relay().gone(first.leg);
+        sim.relay().clientClosed(first.leg);
         assertEquals(486, sim.client().allocate().error());
         assertTrue(resume(sim.client(), ticket).isSuccess());
         assertEquals(400, resume(sim.client(), ticket).error());
         assertEquals(1, sim.quotas.total());
     }
 
-    private static Reply resume(Client client, byte[] ticket) {
+    private static StunResponse resume(SimTurnClient client, byte[] ticket) {
         return client.ask(StunMethod.REFRESH, w -> w.value(AttributeType.MOBILITY_TICKET, ticket));
     }
 
@@ -248,18 +248,18 @@ final class AttacksTest {
     void ghsa4g7c_aUsernameIsOnlyBytes() {
         for (String name :
                 List.of("%s%n%x", "'; DROP TABLE users; --", "../../etc/passwd", "\u0000\r\nINFO forged line")) {
-            Client client = sim.client().as(name, "x");
+            SimTurnClient client = sim.client().as(name, "x");
             assertEquals(401, client.allocate().error());
             assertEquals("UNKNOWN_USER " + name, sim.lastRefusal(), "told as it is; the log escapes it");
         }
-        Client broken = sim.client().challenged();
+        SimTurnClient broken = sim.client().challenged();
         ByteBuf out = sim.allocator.heapBuffer();
         new StunWriter()
                 .begin(out, StunMethod.ALLOCATE.type(StunClass.REQUEST), 1, 1)
                 .value(AttributeType.USERNAME, new byte[] {(byte) 0xff, (byte) 0xc0, 0})
                 .text(AttributeType.REALM, FakeCredentials.REALM)
                 .value(AttributeType.NONCE, broken.nonce)
-                .integrity(new org.trestle.turn.stun.Integrity(), new byte[16])
+                .integrity(new org.trestle.turn.stun.MessageIntegrity(), new byte[16])
                 .end();
         assertEquals(401, broken.exchange(out).error());
         sim.assertEmpty();
@@ -271,8 +271,8 @@ final class AttacksTest {
         Set<Long> tokens = new HashSet<>();
         int last = 0;
         for (int i = 0; i < 40; i++) {
-            Client client = sim.client();
-            Reply reply = client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
+            SimTurnClient client = sim.client();
+            StunResponse reply = client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
             steps.add(reply.relayedPort() - last);
             last = reply.relayedPort();
             byte[] token = reply.message().value(AttributeType.RESERVATION_TOKEN);
@@ -289,9 +289,9 @@ final class AttacksTest {
 
     @Test
     void slackSsrf_theCloudsMetadataServiceIsNoPeerNeitherByUdpNorByTcp() {
-        Client tcp = guarded().client(Transport.TLS, "203.0.113.7");
-        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.TCP_PEERS));
-        Client udp = sim.client();
+        SimTurnClient tcp = guarded().client(Transport.TLS, "203.0.113.7");
+        tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS));
+        SimTurnClient udp = sim.client();
         udp.allocate();
         for (String inside : List.of("169.254.169.254", "10.0.0.1", "172.16.0.1", "192.168.1.1", "100.100.100.200")) {
             TransportAddress peer = SimRelay.address(inside, 80);
@@ -311,11 +311,11 @@ final class AttacksTest {
             for (StunMethod method : StunMethod.values()) {
                 for (boolean transport : new boolean[] {true, false}) {
                     sim.clock.pass(0.01);
-                    Client client = sim.client();
+                    SimTurnClient client = sim.client();
                     ByteBuf out = sim.allocator.heapBuffer();
                     StunWriter writer = new StunWriter().begin(out, method.type(StunClass.REQUEST), 1, extra);
                     if (transport) {
-                        writer.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS);
+                        writer.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS);
                     }
                     if (extra > 0) {
                         writer.value(AttributeType.SOFTWARE, padding);
@@ -325,7 +325,7 @@ final class AttacksTest {
                 }
             }
         }
-        assertTrue(sim.relay().counters().get(Refusal.CHALLENGE) > 500);
+        assertTrue(sim.relay().counters().get(RelayRefusal.CHALLENGE) > 500);
         // A bare Allocate of 20 bytes cannot be answered within the limit, so it is not.
         assertNull(sim.client().bare(StunMethod.ALLOCATE, w -> {}));
         // The smallest request that a client sends is answered.
@@ -344,7 +344,7 @@ final class AttacksTest {
         }
         writer.end();
         assertNotAmplified(sim.client(), unknown);
-        Client liar = sim.client().challenged();
+        SimTurnClient liar = sim.client().challenged();
         assertNotAmplified(liar, sim.buffer(liar.as("alice", "no").signed(StunMethod.REFRESH, 1, w -> {})));
         ByteBuf tiny = sim.allocator.heapBuffer();
         new StunWriter()
@@ -354,9 +354,9 @@ final class AttacksTest {
         assertNotAmplified(sim.client(), tiny);
     }
 
-    private void assertNotAmplified(Client client, ByteBuf request) {
+    private void assertNotAmplified(SimTurnClient client, ByteBuf request) {
         int length = request.readableBytes();
-        @Nullable Reply reply = client.exchange(request);
+        @Nullable StunResponse reply = client.exchange(request);
         assertTrue(
                 reply == null || reply.bytes().length <= 2 * length,
                 () -> length + " bytes were answered with " + reply.bytes().length);
@@ -367,7 +367,7 @@ final class AttacksTest {
     void reflection_aNetworkGetsItsShareOfChallengesAndNoMore() {
         int answered = 0;
         for (int i = 0; i < 5000; i++) {
-            Client client = sim.client(Transport.UDP, "198.51.100." + i % 256);
+            SimTurnClient client = sim.client(Transport.UDP, "198.51.100." + i % 256);
             answered +=
                     client.bare(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, 17 << 24)) == null
                             ? 0
@@ -386,9 +386,9 @@ final class AttacksTest {
         ByteBuf out = sim.allocator.heapBuffer();
         new StunWriter()
                 .begin(out, StunMethod.ALLOCATE.type(StunClass.REQUEST), 1, 1)
-                .number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+                .number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                 .end();
-        request = Bytes.take(out);
+        request = TestBuffers.take(out);
         for (int i = 0; i < 100_000; i++) {
             sim.clock.pass(0.001);
             TransportAddress from =
@@ -398,7 +398,7 @@ final class AttacksTest {
             assertFalse(leg.isKept);
             assertNull(leg.allocation());
         }
-        assertEquals(100_000, sim.relay().counters().get(Refusal.CHALLENGE));
+        assertEquals(100_000, sim.relay().counters().get(RelayRefusal.CHALLENGE));
         sim.assertEmpty();
     }
 
@@ -409,7 +409,7 @@ final class AttacksTest {
             assertTrue(sim.client().allocate().isSuccess());
         }
         assertEquals(486, sim.client().allocate().error());
-        Client other = sim.client().as("bob", "builder");
+        SimTurnClient other = sim.client().as("bob", "builder");
         other.allocate();
         int refused = 0;
         for (int i = 0; i < 40; i++) {
@@ -421,17 +421,18 @@ final class AttacksTest {
     @Test
     void restCredentials_anAllocationEndsWithACredentialThatHasAnEnd() {
         long expiry = sim.clock.epochMillis() + 100_000;
-        RelayCredentials.Known user = new RelayCredentials.Known(
+        RelayCredentials.KnownUser user = new RelayCredentials.KnownUser(
                 "frank",
                 "frank",
                 List.of(new FakeCredentials.Password("epoch 1", "frank", "pw")),
                 List.of(),
                 expiry + 600_000);
         sim.credentials.users.put("frank", user);
-        Client client = sim.client().as("frank", "pw");
+        SimTurnClient client = sim.client().as("frank", "pw");
         assertTrue(client.allocate(w -> w.number(AttributeType.LIFETIME, 3600)).isSuccess());
         sim.tickAfter(101);
-        sim.credentials.users.put("frank", new RelayCredentials.Unknown(Refusal.EXPIRED, "expired 1 s ago", List.of()));
+        sim.credentials.users.put(
+                "frank", new RelayCredentials.UnknownUser(RelayRefusal.EXPIRED, "expired 1 s ago", List.of()));
         assertEquals(401, client.refresh(600).error());
         assertEquals(1, sim.quotas.total());
         sim.tickAfter(600);
@@ -441,7 +442,7 @@ final class AttacksTest {
 
     @Test
     void dtlsRace_aPeerWithoutPermissionCannotReachTheClient() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         int port = client.allocate().relayedPort();
         client.bind(0x4000, PEER);
         sim.fromPeer(port, SimRelay.address("9.9.9.8", 5000), new byte[] {22, (byte) 0xfe, (byte) 0xfd});
@@ -450,21 +451,21 @@ final class AttacksTest {
     }
 
     @Test
-    void indicationsOfStrangersAreDroppedWithoutAnAnswer() {
-        Client stranger = sim.client();
-        stranger.send(PEER, "x");
-        stranger.channelData(0x4000, "x");
+    void indicationsWithoutAllocationAreSilentlyDropped() {
+        SimTurnClient unauthenticated = sim.client();
+        unauthenticated.send(PEER, "x");
+        unauthenticated.channelData(0x4000, "x");
         assertEquals(2, sim.dropped(DropReason.NO_ALLOCATION));
         ByteBuf data = sim.allocator.heapBuffer();
         new StunWriter()
                 .begin(data, StunMethod.DATA.type(StunClass.INDICATION), 1, 1)
                 .end();
-        assertNull(stranger.exchange(data));
+        assertNull(unauthenticated.exchange(data));
         ByteBuf response = sim.allocator.heapBuffer();
         new StunWriter()
                 .begin(response, StunMethod.BINDING.type(StunClass.SUCCESS), 1, 1)
                 .end();
-        assertNull(stranger.exchange(response));
+        assertNull(unauthenticated.exchange(response));
         assertEquals(2, sim.dropped(DropReason.NOT_FOR_A_SERVER));
         sim.assertNoBuffers();
     }

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMethod;
@@ -29,14 +29,14 @@ final class AuthenticationTest {
 
     private final SimRelay sim = new SimRelay();
     private final StunWriter writer = new StunWriter();
-    private final Integrity integrity = new Integrity();
+    private final MessageIntegrity integrity = new MessageIntegrity();
 
     @Test
     void theFirstAnswerHasAllThatAClientNeeds() {
-        Reply reply = sim.client()
+        StunResponse reply = sim.client()
                 .bare(
                         StunMethod.ALLOCATE,
-                        w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+                        w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                                 .text(AttributeType.SOFTWARE, "a client of some"));
         assertEquals(401, reply.error());
         assertEquals(FakeCredentials.REALM, reply.message().text(AttributeType.REALM));
@@ -48,15 +48,15 @@ final class AuthenticationTest {
 
     @Test
     void aShortRequestGetsAShortNonceThatWorks() {
-        Client client = sim.client().challenged();
-        assertEquals(Nonces.SHORTEST, client.nonce.length);
+        SimTurnClient client = sim.client().challenged();
+        assertEquals(TurnNonces.MIN_LENGTH, client.nonce.length);
         assertTrue(client.allocate().isSuccess());
     }
 
     @Test
     void sha256KeysWithUsername() {
-        Client client = longNonce(sim.client());
-        Reply reply = sha256(client, w -> w.text(AttributeType.USERNAME, "alice"), OFFER, SHA_256);
+        SimTurnClient client = longNonce(sim.client());
+        StunResponse reply = sha256(client, w -> w.text(AttributeType.USERNAME, "alice"), OFFER, SHA_256);
         assertTrue(reply.isSuccess());
         assertTrue(reply.has(AttributeType.MESSAGE_INTEGRITY_SHA256));
         assertFalse(reply.has(AttributeType.MESSAGE_INTEGRITY));
@@ -66,7 +66,7 @@ final class AuthenticationTest {
     @Test
     void sha256KeysWithUserhashWhereItIsOffered() {
         sim.credentials.hashes = true;
-        Client client = longNonce(sim.client());
+        SimTurnClient client = longNonce(sim.client());
         assertTrue(new String(client.nonce, StandardCharsets.US_ASCII).startsWith("obMatJos2wAAA"));
         byte[] hash = LongTermKey.userHash("alice", FakeCredentials.REALM);
         assertTrue(sha256(client, w -> w.value(AttributeType.USERHASH, hash), OFFER, SHA_256)
@@ -83,8 +83,8 @@ final class AuthenticationTest {
      * certificate.
      */
     @Test
-    void whoIsSentElsewhereOverTlsLearnsWhoseCertificateIsThere() {
-        sim.alternates = new Alternates() {
+    void redirectOverTlsIncludesAlternateDomain() {
+        sim.alternates = new AlternateServers() {
             @Override
             public boolean isDraining() {
                 return true;
@@ -96,7 +96,7 @@ final class AuthenticationTest {
             }
 
             @Override
-            public TransportAddress withRoomFor(FiveTuple client) {
+            public TransportAddress alternateWithCapacity(FiveTuple client) {
                 return alternateFor(client);
             }
 
@@ -107,7 +107,7 @@ final class AuthenticationTest {
         };
         Consumer<StunWriter> name = w -> w.text(AttributeType.USERNAME, "alice");
         for (Transport transport : Transport.values()) {
-            Reply reply = sha256(longNonce(sim.client(transport, "203.0.113.7")), name, OFFER, SHA_256);
+            StunResponse reply = sha256(longNonce(sim.client(transport, "203.0.113.7")), name, OFFER, SHA_256);
             assertEquals(300, reply.error());
             boolean encrypted = transport == Transport.TLS || transport == Transport.DTLS;
             assertEquals(
@@ -116,7 +116,7 @@ final class AuthenticationTest {
                     transport.toString());
             assertTrue(reply.isSignedWith(sha256Key()));
         }
-        Reply md5 = sim.client(Transport.TLS, "203.0.113.7").allocate();
+        StunResponse md5 = sim.client(Transport.TLS, "203.0.113.7").allocate();
         assertEquals(300, md5.error());
         assertFalse(md5.has(AttributeType.ALTERNATE_DOMAIN));
     }
@@ -138,7 +138,7 @@ final class AuthenticationTest {
     /** The nonce's hash covers the security feature bits. */
     @Test
     void aNonceWithChangedSecurityBitsIsStale() {
-        Client client = longNonce(sim.client());
+        SimTurnClient client = longNonce(sim.client());
         byte[] changed = client.nonce.clone();
         changed[9] = 'w';
         client.nonce = changed;
@@ -156,11 +156,11 @@ final class AuthenticationTest {
 
     /** The error code for an integrity attribute of {@code length} bytes. */
     private int truncated(int length) {
-        Client client = longNonce(sim.client());
+        SimTurnClient client = longNonce(sim.client());
         ByteBuf whole = sim.buffer(
                 sha256Request(client, w -> w.text(AttributeType.USERNAME, "alice"), OFFER, SHA_256, Integer.MAX_VALUE));
         int at = whole.writerIndex() - 32;
-        byte[] covered = Arrays.copyOf(Bytes.take(whole), at - 4);
+        byte[] covered = Arrays.copyOf(TestBuffers.take(whole), at - 4);
         int total = covered.length + 4 + (length + 3 & ~3) - 20;
         covered[2] = (byte) (total >> 8);
         covered[3] = (byte) total;
@@ -184,13 +184,13 @@ final class AuthenticationTest {
     }
 
     @Test
-    void aNonceGetsOldAndTheNextOneWorks() {
-        Client client = sim.client();
+    void nonceExpiresAndTheNextOneWorks() {
+        SimTurnClient client = sim.client();
         client.allocate();
         sim.clock.pass(590);
         assertTrue(client.refresh(3600).isSuccess());
         sim.clock.pass(600);
-        Reply stale = client.refresh(600);
+        StunResponse stale = client.refresh(600);
         assertEquals(438, stale.error());
         assertEquals("STALE_NONCE alice", sim.lastRefusal());
         client.nonce = stale.message().value(AttributeType.NONCE);
@@ -199,11 +199,11 @@ final class AuthenticationTest {
 
     @Test
     void aNonceWorksForItsFiveTupleOnly() {
-        Client client = sim.client().challenged();
-        Client other = sim.client();
+        SimTurnClient client = sim.client().challenged();
+        SimTurnClient other = sim.client();
         other.nonce = client.nonce;
         assertEquals(438, other.allocate().error());
-        Client overTcp = new Client(
+        SimTurnClient overTcp = new SimTurnClient(
                 sim, new FakeLeg(new FiveTuple(client.leg.fiveTuple().client(), SimRelay.SERVER, Transport.TCP)));
         overTcp.nonce = client.nonce;
         assertEquals(438, overTcp.allocate().error());
@@ -214,7 +214,7 @@ final class AuthenticationTest {
                 new FiveTuple(elsewhere, own.server(), Transport.UDP),
                 new FiveTuple(own.client(), own.server().withPort(5349), Transport.UDP),
                 new FiveTuple(own.client(), SimRelay.address("192.0.2.2", 3478), Transport.UDP))) {
-            Client thief = new Client(sim, new FakeLeg(another));
+            SimTurnClient thief = new SimTurnClient(sim, new FakeLeg(another));
             thief.nonce = client.nonce;
             assertEquals(438, thief.allocate().error(), another.toString());
         }
@@ -224,20 +224,20 @@ final class AuthenticationTest {
     @Test
     void noncesLastThroughChangesOfTheKeyAndNotForever() {
         NonceSecret secret = new NonceSecret(new java.security.SecureRandom(), 0);
-        Nonces nonces = new Nonces(600, secret);
+        TurnNonces nonces = new TurnNonces(600, secret);
         FiveTuple client = sim.client().leg.fiveTuple();
         long second = 1_000_000_000L;
         for (long start = 0; start < 100_000; start += 777) {
-            byte[] nonce = nonces.make("", Nonces.SHORT, client, start * second);
-            assertEquals(Nonces.Verdict.FRESH, nonces.verify(nonce, client, (start + 599) * second));
-            assertEquals(Nonces.Verdict.STALE, nonces.verify(nonce, client, (start + 751) * second));
-            assertEquals(Nonces.Verdict.STALE, nonces.verify(nonce, client, (start + 600 * 64) * second));
+            byte[] nonce = nonces.create("", TurnNonces.SHORT_LENGTH, client, start * second);
+            assertEquals(TurnNonces.Verdict.FRESH, nonces.verify(nonce, client, (start + 599) * second));
+            assertEquals(TurnNonces.Verdict.STALE, nonces.verify(nonce, client, (start + 751) * second));
+            assertEquals(TurnNonces.Verdict.STALE, nonces.verify(nonce, client, (start + 600 * 64) * second));
         }
     }
 
     @Test
-    void whatIsMissingBesideASignatureIs400() {
-        Client client = sim.client().challenged();
+    void signedRequestWithMissingAttributesIs400() {
+        SimTurnClient client = sim.client().challenged();
         for (int missing : new int[] {AttributeType.USERNAME, AttributeType.REALM, AttributeType.NONCE}) {
             ByteBuf out = sim.allocator.heapBuffer();
             writer.begin(out, StunMethod.ALLOCATE.type(StunClass.REQUEST), 1, missing);
@@ -261,20 +261,20 @@ final class AuthenticationTest {
         RelayCredentials.Key now = new FakeCredentials.Password("epoch 7", "carol", "new");
         sim.credentials.users.put(
                 "carol",
-                new RelayCredentials.Known(
+                new RelayCredentials.KnownUser(
                         "carol",
                         "carol",
                         List.of(now),
-                        List.of(new RelayCredentials.Retired(old, Refusal.RETIRED_KEY, "key epoch 6 of 7")),
+                        List.of(new RelayCredentials.RetiredKey(old, RelayRefusal.RETIRED_KEY, "key epoch 6 of 7")),
                         Long.MAX_VALUE));
         sim.credentials.users.put(
                 "1:dave",
-                new RelayCredentials.Unknown(
-                        Refusal.WRONG_PASSWORD,
+                new RelayCredentials.UnknownUser(
+                        RelayRefusal.WRONG_PASSWORD,
                         "",
-                        List.of(new RelayCredentials.Retired(
+                        List.of(new RelayCredentials.RetiredKey(
                                 new FakeCredentials.Password("epoch 7", "1:dave", "right"),
-                                Refusal.EXPIRED,
+                                RelayRefusal.EXPIRED,
                                 "expired 3 h ago"))));
         List<byte[]> answers = List.of(
                 refused("nobody", "wonderland"),
@@ -298,18 +298,18 @@ final class AuthenticationTest {
     /** Returns the bytes of the refusal with the transaction ID and the nonce zeroed, because those always differ. */
     private byte[] refused(String name, String password) {
         String known = name.replace("!", "");
-        RelayCredentials.Answer answer = sim.credentials.users.get(known);
-        if (answer instanceof RelayCredentials.Known user && !known.equals(name)) {
+        RelayCredentials.LookupResult answer = sim.credentials.users.get(known);
+        if (answer instanceof RelayCredentials.KnownUser user && !known.equals(name)) {
             // Names of the same length, so that the requests are equally long.
             List<RelayCredentials.Key> keys = List.of(new FakeCredentials.Password("now", name, "something"));
-            List<RelayCredentials.Retired> retired = user.retired().stream()
-                    .map(gone -> new RelayCredentials.Retired(
+            List<RelayCredentials.RetiredKey> retired = user.retired().stream()
+                    .map(gone -> new RelayCredentials.RetiredKey(
                             new FakeCredentials.Password("old", name, "old"), gone.reason(), gone.detail()))
                     .toList();
-            sim.credentials.users.put(name, new RelayCredentials.Known(name, known, keys, retired, Long.MAX_VALUE));
+            sim.credentials.users.put(name, new RelayCredentials.KnownUser(name, known, keys, retired, Long.MAX_VALUE));
         }
-        Client client = sim.client().as(name, password);
-        Reply reply = client.allocate();
+        SimTurnClient client = sim.client().as(name, password);
+        StunResponse reply = client.allocate();
         byte[] bytes = reply.bytes().clone();
         int nonce = reply.message().find(AttributeType.NONCE);
         Arrays.fill(bytes, nonce, nonce + reply.message().length(nonce), (byte) 0);
@@ -328,7 +328,7 @@ final class AuthenticationTest {
 
     @Test
     void anotherUserCannotUseTheAllocation() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         client.allocate();
         client.as("bob", "builder");
         assertEquals(441, client.refresh(0).error());
@@ -339,7 +339,7 @@ final class AuthenticationTest {
 
     @Test
     void anAttributeThatMustBeUnderstoodIs420() {
-        Reply reply = sim.client().allocate(w -> w.number(0x0777, 1).number(0x8777, 1));
+        StunResponse reply = sim.client().allocate(w -> w.number(0x0777, 1).number(0x8777, 1));
         assertEquals(420, reply.error());
         assertArrayEquals(new byte[] {0x07, 0x77}, reply.message().value(AttributeType.UNKNOWN_ATTRIBUTES));
         assertEquals(
@@ -358,11 +358,11 @@ final class AuthenticationTest {
 
     @Test
     void bindingNeedsNoCredentials() {
-        Client client = sim.client();
-        Reply reply = client.bare(StunMethod.BINDING, w -> {});
+        SimTurnClient client = sim.client();
+        StunResponse reply = client.bare(StunMethod.BINDING, w -> {});
         assertTrue(reply.isSuccess());
         assertEquals(client.leg.fiveTuple().client(), reply.address(AttributeType.XOR_MAPPED_ADDRESS));
-        Reply marked = client.bare(StunMethod.BINDING, StunWriter::fingerprint);
+        StunResponse marked = client.bare(StunMethod.BINDING, StunWriter::fingerprint);
         assertNotNull(marked);
         assertTrue(marked.has(AttributeType.FINGERPRINT));
     }
@@ -372,25 +372,27 @@ final class AuthenticationTest {
     }
 
     /** Obtains a nonce with a cookie by sending a request that is long enough for such a response. */
-    private static Client longNonce(Client client) {
-        Reply reply = client.bare(StunMethod.ALLOCATE, w -> w.text(AttributeType.SOFTWARE, "a client of some kind"));
+    private static SimTurnClient longNonce(SimTurnClient client) {
+        StunResponse reply =
+                client.bare(StunMethod.ALLOCATE, w -> w.text(AttributeType.SOFTWARE, "a client of some kind"));
         client.nonce = reply.message().value(AttributeType.NONCE);
         return client;
     }
 
-    private Reply sha256(Client client, Consumer<StunWriter> who, byte @Nullable [] offered, byte @Nullable [] chosen) {
-        return client.exchange(sim.buffer(sha256Request(client, who, offered, chosen, Integer.MAX_VALUE)));
+    private StunResponse sha256(
+            SimTurnClient client, Consumer<StunWriter> identity, byte @Nullable [] offered, byte @Nullable [] chosen) {
+        return client.exchange(sim.buffer(sha256Request(client, identity, offered, chosen, Integer.MAX_VALUE)));
     }
 
     private byte[] sha256Request(
-            Client client,
-            Consumer<StunWriter> who,
+            SimTurnClient client,
+            Consumer<StunWriter> identity,
             byte @Nullable [] offered,
             byte @Nullable [] chosen,
             int transaction) {
         ByteBuf out = sim.allocator.heapBuffer();
         writer.begin(out, StunMethod.ALLOCATE.type(StunClass.REQUEST), 2, transaction);
-        who.accept(writer);
+        identity.accept(writer);
         writer.text(AttributeType.REALM, FakeCredentials.REALM).value(AttributeType.NONCE, client.nonce);
         if (offered != null) {
             writer.value(AttributeType.PASSWORD_ALGORITHMS, offered);
@@ -398,9 +400,9 @@ final class AuthenticationTest {
         if (chosen != null) {
             writer.value(AttributeType.PASSWORD_ALGORITHM, chosen);
         }
-        writer.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+        writer.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                 .integritySha256(integrity, sha256Key())
                 .end();
-        return Bytes.take(out);
+        return TestBuffers.take(out);
     }
 }

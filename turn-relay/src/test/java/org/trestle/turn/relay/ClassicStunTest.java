@@ -17,7 +17,7 @@ final class ClassicStunTest {
     private final SimRelay sim = new SimRelay();
 
     private byte @Nullable [] answer(String ip, String hex) {
-        Client client = sim.client(Transport.UDP, ip);
+        SimTurnClient client = sim.client(Transport.UDP, ip);
         ByteBuf request = sim.buffer(ByteBufUtil.decodeHexDump(hex));
         sim.relay().fromClient(client.leg, request);
         sim.assertNoBuffers();
@@ -41,7 +41,7 @@ final class ClassicStunTest {
     }
 
     @Test
-    void aRequestForNoChangeIsOneWithoutWishes() {
+    void emptyChangeRequestIsIgnored() {
         String plain = "0101000c" + ID + "0001" + "0008" + "0001" + "9c40" + "cb007107";
         assertHex(plain, answer("203.0.113.7", "00010008" + ID + "0003000400000000"));
     }
@@ -54,7 +54,7 @@ final class ClassicStunTest {
     }
 
     @Test
-    void allElseWithoutACookieIsNoStun() {
+    void otherMessagesWithoutCookieAreDropped() {
         assertNull(answer("203.0.113.7", "00030000" + ID), "an Allocate");
         assertNull(answer("203.0.113.7", "00010004" + ID), "shorter than it says");
         assertNull(answer("203.0.113.7", "00010000" + ID + "00"), "longer than it says");

@@ -13,7 +13,7 @@ import org.trestle.turn.stun.PasswordAlgorithm;
 final class FakeCredentials implements RelayCredentials {
     static final String REALM = "trestle.test";
 
-    final Map<String, Answer> users = new HashMap<>();
+    final Map<String, LookupResult> users = new HashMap<>();
     boolean hashes;
 
     /** The fallback for names that are not in {@link #users}. */
@@ -32,22 +32,22 @@ final class FakeCredentials implements RelayCredentials {
         List<Key> keys = Arrays.stream(passwords)
                 .<Key>map(password -> new Password("key", name, password))
                 .toList();
-        users.put(name, new Known(name, name, keys, List.of(), Long.MAX_VALUE));
+        users.put(name, new KnownUser(name, name, keys, List.of(), Long.MAX_VALUE));
         return this;
     }
 
     @Override
-    public boolean knowsHashes() {
+    public boolean supportsUserHash() {
         return hashes;
     }
 
     @Override
-    public Answer byName(byte[] username) {
-        Answer user = users.get(new String(username, StandardCharsets.UTF_8));
+    public LookupResult byName(byte[] username) {
+        LookupResult user = users.get(new String(username, StandardCharsets.UTF_8));
         if (user != null) {
             return user;
         }
-        return others == null ? new Unknown(Refusal.UNKNOWN_USER, "", List.of()) : others.byName(username);
+        return others == null ? new UnknownUser(RelayRefusal.UNKNOWN_USER, "", List.of()) : others.byName(username);
     }
 
     @Override
@@ -56,12 +56,12 @@ final class FakeCredentials implements RelayCredentials {
     }
 
     @Override
-    public Answer byHash(byte[] userHash) {
-        for (Map.Entry<String, Answer> user : users.entrySet()) {
+    public LookupResult byHash(byte[] userHash) {
+        for (Map.Entry<String, LookupResult> user : users.entrySet()) {
             if (Arrays.equals(LongTermKey.userHash(user.getKey(), REALM), userHash)) {
                 return user.getValue();
             }
         }
-        return new Unknown(Refusal.UNKNOWN_USER, "", List.of());
+        return new UnknownUser(RelayRefusal.UNKNOWN_USER, "", List.of());
     }
 }

@@ -20,7 +20,7 @@ final class FakeLeg extends ClientLeg {
 
     @Override
     public void send(ByteBuf message) {
-        received.add(Bytes.take(message));
+        received.add(TestBuffers.take(message));
     }
 
     @Override
@@ -29,7 +29,7 @@ final class FakeLeg extends ClientLeg {
     }
 
     @Override
-    public void kept() {
+    public void retained() {
         isKept = true;
     }
 

@@ -27,7 +27,7 @@ final class FakeSockets implements RelaySockets {
     record Sent(byte[] payload, InetSocketAddress peer, boolean dontFragment) {}
 
     /** A pending connection attempt. */
-    record Connecting(RelayListener from, TransportAddress peer, Connected outcome) {}
+    record Connecting(RelayListener from, TransportAddress peer, ConnectCallback outcome) {}
 
     final class Socket extends RelaySocket {
         final AddressFamily family;
@@ -40,7 +40,7 @@ final class FakeSockets implements RelaySockets {
 
         @Override
         public void send(ByteBuf payload, InetSocketAddress peer, boolean dontFragment) {
-            sent.add(new Sent(Bytes.take(payload), peer, dontFragment));
+            sent.add(new Sent(TestBuffers.take(payload), peer, dontFragment));
         }
 
         @Override
@@ -107,7 +107,7 @@ final class FakeSockets implements RelaySockets {
     }
 
     @Override
-    public void connect(RelayListener from, TransportAddress peer, Connected outcome) {
+    public void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome) {
         connecting.add(new Connecting(from, peer, outcome));
     }
 }

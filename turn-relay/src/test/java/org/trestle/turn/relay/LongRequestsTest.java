@@ -25,7 +25,7 @@ final class LongRequestsTest {
     void sixtyPeersInOneCreatePermissionAreAllPermitted() {
         sim.with(settings -> new RelaySettings(
                 FakeCredentials.REALM, SimRelay.PUBLIC4, null, 600, 3600, 600, 128, 128, 4, 0, true, true, 1000));
-        Client client = allocated();
+        SimTurnClient client = allocated();
         assertTrue(client.ask(StunMethod.CREATE_PERMISSION, peers(60)).isSuccess());
         client.send(peer(59), "the last one too");
         assertEquals(0, sim.dropped(DropReason.NO_PERMISSION));
@@ -34,7 +34,7 @@ final class LongRequestsTest {
 
     @Test
     void morePeersThanTheAllocationMayHaveAre508AndNobodyIsPermitted() {
-        Client client = allocated();
+        SimTurnClient client = allocated();
         assertEquals(508, client.ask(StunMethod.CREATE_PERMISSION, peers(60)).error());
         client.send(peer(0), "not even the first one");
         assertEquals(1, sim.dropped(DropReason.NO_PERMISSION));
@@ -43,7 +43,7 @@ final class LongRequestsTest {
 
     @Test
     void sixtyUnknownAttributesAre420AndAllOfThemAreNamed() {
-        Reply reply = allocated().ask(StunMethod.REFRESH, unknown(60));
+        StunResponse reply = allocated().ask(StunMethod.REFRESH, unknown(60));
         assertEquals(420, reply.error());
         byte[] named = reply.message().value(AttributeType.UNKNOWN_ATTRIBUTES);
         assertNotNull(named);
@@ -51,16 +51,16 @@ final class LongRequestsTest {
     }
 
     @Test
-    void sixtyUnknownAttributesOfABindingRequestAre420AndNoWeapon() {
-        Reply reply = sim.client().bare(StunMethod.BINDING, unknown(60));
+    void sixtyUnknownAttributesInABindingRequestAre420WithoutAmplification() {
+        StunResponse reply = sim.client().bare(StunMethod.BINDING, unknown(60));
         assertNotNull(reply);
         assertEquals(420, reply.error());
         assertTrue(reply.bytes().length <= 2 * (20 + 60 * 4), "at most twice the request");
     }
 
     @Test
-    void moreAttributesThanAreLookedAtAre400() {
-        Client client = allocated();
+    void tooManyAttributesAre400() {
+        SimTurnClient client = allocated();
         for (StunMethod method : new StunMethod[] {StunMethod.ALLOCATE, StunMethod.BINDING, StunMethod.REFRESH}) {
             assertEquals(
                     400,
@@ -71,8 +71,8 @@ final class LongRequestsTest {
     }
 
     @Test
-    void anIndicationWithMoreAttributesThanAreLookedAtIsDropped() {
-        Client client = allocated();
+    void indicationWithTooManyAttributesIsDropped() {
+        SimTurnClient client = allocated();
         client.permit(peer(0));
         ByteBuf out = sim.allocator.heapBuffer();
         client.writer.begin(out, StunMethod.SEND.type(StunClass.INDICATION), 7, 7);
@@ -92,13 +92,13 @@ final class LongRequestsTest {
     void aBareAllocateOfTwentyBytesCannotBeAnsweredWithinTwiceItsSize() {
         assertNull(sim.client().bare(StunMethod.ALLOCATE, w -> {}));
         assertEquals(1, sim.dropped(DropReason.TOO_SMALL_TO_ANSWER));
-        Reply overTcp = sim.client(Transport.TCP, "203.0.113.7").bare(StunMethod.ALLOCATE, w -> {});
+        StunResponse overTcp = sim.client(Transport.TCP, "203.0.113.7").bare(StunMethod.ALLOCATE, w -> {});
         assertNotNull(overTcp, "an address that TCP has proved is answered");
         assertEquals(401, overTcp.error());
     }
 
-    private Client allocated() {
-        Client client = sim.client();
+    private SimTurnClient allocated() {
+        SimTurnClient client = sim.client();
         client.allocate();
         return client;
     }

@@ -22,17 +22,17 @@ final class MobilityTest {
 
     private final SimRelay sim = new SimRelay();
 
-    private static byte[] ticket(Reply reply) {
+    private static byte[] ticket(StunResponse reply) {
         byte[] ticket = reply.message().value(AttributeType.MOBILITY_TICKET);
         assertTrue(ticket != null && ticket.length > 16);
         return ticket;
     }
 
-    private static Reply mobile(Client client) {
+    private static StunResponse mobile(SimTurnClient client) {
         return client.allocate(w -> w.flag(AttributeType.MOBILITY_TICKET));
     }
 
-    private static Reply resume(Client client, byte[] ticket) {
+    private static StunResponse resume(SimTurnClient client, byte[] ticket) {
         return client.ask(
                 StunMethod.REFRESH,
                 w -> w.number(AttributeType.LIFETIME, 600).value(AttributeType.MOBILITY_TICKET, ticket));
@@ -40,12 +40,12 @@ final class MobilityTest {
 
     @Test
     void theAllocationFollowsItsClient() {
-        Client home = sim.client();
-        Reply reply = mobile(home);
+        SimTurnClient home = sim.client();
+        StunResponse reply = mobile(home);
         int port = reply.relayedPort();
         home.bind(0x4000, PEER);
-        Client train = sim.client(Transport.UDP, "198.51.100.20");
-        Reply resumed = resume(train, ticket(reply));
+        SimTurnClient train = sim.client(Transport.UDP, "198.51.100.20");
+        StunResponse resumed = resume(train, ticket(reply));
         assertTrue(resumed.isSuccess());
         assertFalse(Arrays.equals(ticket(reply), ticket(resumed)));
         sim.fromPeer(port, PEER, new byte[] {1});
@@ -65,9 +65,9 @@ final class MobilityTest {
     @Test
     void anAllocationIsCountedWithTheTransportThatItsClientHas() {
         RelayCounters counters = sim.relay().counters();
-        Reply reply = mobile(sim.client(Transport.TLS, "203.0.113.9"));
+        StunResponse reply = mobile(sim.client(Transport.TLS, "203.0.113.9"));
         assertEquals(1, counters.get(Transport.TLS));
-        Client train = sim.client(Transport.UDP, "198.51.100.20");
+        SimTurnClient train = sim.client(Transport.UDP, "198.51.100.20");
         assertTrue(resume(train, ticket(reply)).isSuccess());
         assertEquals(0, counters.get(Transport.TLS));
         assertEquals(1, counters.get(Transport.UDP));
@@ -96,7 +96,7 @@ final class MobilityTest {
     /** RFC 8656 section 19: the allocation no longer exists, so the client must create a new one. */
     @Test
     void theTicketOfAnAllocationThatHasEndedIsAMismatch() {
-        Client client = sim.client();
+        SimTurnClient client = sim.client();
         byte[] ticket = ticket(mobile(client));
         client.refresh(0);
         assertEquals(437, resume(sim.client(), ticket).error());
@@ -115,16 +115,16 @@ final class MobilityTest {
     /** A refused move changes nothing: the ticket remains valid, and the old five-tuple keeps the allocation. */
     @Test
     void aRefusedMoveMovesNothing() {
-        Client home = sim.client();
-        Reply reply = mobile(home);
+        SimTurnClient home = sim.client();
+        StunResponse reply = mobile(home);
         byte[] ticket = ticket(reply);
-        Client train = sim.client(Transport.UDP, "198.51.100.20");
-        Reply otherFamily = train.ask(
+        SimTurnClient train = sim.client(Transport.UDP, "198.51.100.20");
+        StunResponse otherFamily = train.ask(
                 StunMethod.REFRESH,
                 w -> w.value(AttributeType.MOBILITY_TICKET, ticket)
                         .number(AttributeType.REQUESTED_ADDRESS_FAMILY, 2 << 24));
         assertEquals(443, otherFamily.error());
-        Reply malformed = train.ask(
+        StunResponse malformed = train.ask(
                 StunMethod.REFRESH,
                 w -> w.value(AttributeType.MOBILITY_TICKET, ticket).value(AttributeType.LIFETIME, new byte[3]));
         assertEquals(400, malformed.error());
@@ -147,11 +147,11 @@ final class MobilityTest {
     @Test
     void aBrokenConnectionKeepsItsAllocationAndItsQuota() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1, 0, 0));
-        Client home = sim.client(Transport.TLS, "203.0.113.7");
+        SimTurnClient home = sim.client(Transport.TLS, "203.0.113.7");
         byte[] ticket = ticket(mobile(home));
-        sim.relay().gone(home.leg);
+        sim.relay().clientClosed(home.leg);
         assertEquals(486, sim.client().allocate().error());
-        Client train = sim.client(Transport.TLS, "198.51.100.20");
+        SimTurnClient train = sim.client(Transport.TLS, "198.51.100.20");
         assertTrue(resume(train, ticket).isSuccess());
         assertEquals(486, sim.client().allocate().error());
         sim.tickAfter(601);
@@ -163,7 +163,7 @@ final class MobilityTest {
      * the allocation.
      */
     @Test
-    void ticketsTokensAndIdsFindTheLoopThatGaveThemOut() {
+    void ticketsTokensAndIdsAreForwardedToTheIssuingLoop() {
         NonceSecret secret = new NonceSecret(new SecureRandom(), sim.clock.nanos());
         Relay[] loops = new Relay[2];
         sim.neighbours = (index, leg, message) -> {
@@ -176,23 +176,23 @@ final class MobilityTest {
         };
         loops[0] = sim.another(0, secret);
         loops[1] = sim.another(1, secret);
-        Client client = sim.client().challengedBy(loops[1]);
-        Reply first = client.askOf(
+        SimTurnClient client = sim.client().challengedBy(loops[1]);
+        StunResponse first = client.askOf(
                 loops[1],
                 StunMethod.ALLOCATE,
-                w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+                w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                         .flag(AttributeType.MOBILITY_TICKET)
                         .value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
         byte[] token = first.message().value(AttributeType.RESERVATION_TOKEN);
-        Client second = sim.client().challengedBy(loops[0]);
-        Reply neighbour = second.askOf(
+        SimTurnClient second = sim.client().challengedBy(loops[0]);
+        StunResponse neighbour = second.askOf(
                 loops[0],
                 StunMethod.ALLOCATE,
-                w -> w.number(AttributeType.REQUESTED_TRANSPORT, Client.UDP_PEERS)
+                w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.UDP_PEERS)
                         .value(AttributeType.RESERVATION_TOKEN, token));
         assertEquals(first.relayedPort() + 1, neighbour.relayedPort());
-        Client moved = sim.client().challengedBy(loops[0]);
-        Reply resumed = moved.askOf(
+        SimTurnClient moved = sim.client().challengedBy(loops[0]);
+        StunResponse resumed = moved.askOf(
                 loops[0],
                 StunMethod.REFRESH,
                 w -> w.number(AttributeType.LIFETIME, 600).value(AttributeType.MOBILITY_TICKET, ticket(first)));
@@ -202,7 +202,7 @@ final class MobilityTest {
         byte[] decoded = Base64.getUrlDecoder().decode(ticket(resumed));
         decoded[0] = 77;
         byte[] foreign = Base64.getUrlEncoder().encode(decoded);
-        Client lost = sim.client().challengedBy(loops[0]);
+        SimTurnClient lost = sim.client().challengedBy(loops[0]);
         assertEquals(
                 437,
                 lost.askOf(loops[0], StunMethod.REFRESH, w -> w.value(AttributeType.MOBILITY_TICKET, foreign))

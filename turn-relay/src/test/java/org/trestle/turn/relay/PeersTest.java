@@ -25,7 +25,7 @@ final class PeersTest {
     private static final TransportAddress OTHER = SimRelay.address("9.9.9.10", 5000);
 
     private final SimRelay sim = new SimRelay();
-    private final Client client = sim.client();
+    private final SimTurnClient client = sim.client();
     private int port;
 
     @BeforeEach
@@ -42,7 +42,7 @@ final class PeersTest {
         assertEquals("to the peer", new String(sent.payload(), StandardCharsets.UTF_8));
         assertEquals(PEER.socketAddress(), sent.peer());
         sim.fromPeer(port, PEER.withPort(77), "back".getBytes(StandardCharsets.UTF_8));
-        Reply indication = new Reply(client.received());
+        StunResponse indication = new StunResponse(client.received());
         assertEquals(StunClass.INDICATION, indication.message().messageClass());
         assertEquals(StunMethod.DATA, indication.message().method());
         assertEquals(PEER.withPort(77), indication.address(AttributeType.XOR_PEER_ADDRESS));
@@ -79,7 +79,7 @@ final class PeersTest {
 
     @Test
     void aRefusedCreatePermissionPermitsNobody() {
-        Reply reply = client.permit(PEER, SimRelay.address("2620:fe::9", 0));
+        StunResponse reply = client.permit(PEER, SimRelay.address("2620:fe::9", 0));
         assertEquals(443, reply.error());
         client.send(PEER, "x");
         assertEquals(1, sim.dropped(DropReason.NO_PERMISSION));
@@ -126,7 +126,7 @@ final class PeersTest {
 
     @Test
     void overAStreamChannelDataIsPaddedWithZeros() {
-        Client stream = sim.client(Transport.TLS, "203.0.113.8");
+        SimTurnClient stream = sim.client(Transport.TLS, "203.0.113.8");
         int streamPort = stream.allocate().relayedPort();
         stream.bind(0x4001, PEER);
         TransportAddress peer = PEER;
@@ -141,7 +141,7 @@ final class PeersTest {
     }
 
     @Test
-    void aPayloadWithoutRoomAroundItIsCopied() {
+    void payloadWithoutHeadroomIsCopied() {
         client.bind(0x4001, PEER);
         ByteBuf tight = sim.allocator.heapBuffer(4, 4).writeBytes(new byte[] {1, 2, 3, 4});
         sim.relay().fromPeer(sim.socket(port), PEER.high(), PEER.low(), PEER.port(), tight);
@@ -150,7 +150,8 @@ final class PeersTest {
         ByteBuf odd = sim.allocator.heapBuffer(3, 3).writeBytes(new byte[] {1, 2, 3});
         sim.relay().fromPeer(sim.socket(port), OTHER.high(), OTHER.low(), OTHER.port(), odd);
         assertArrayEquals(
-                new byte[] {1, 2, 3}, new Reply(client.received()).message().value(AttributeType.DATA));
+                new byte[] {1, 2, 3},
+                new StunResponse(client.received()).message().value(AttributeType.DATA));
         sim.assertNoBuffers();
     }
 
@@ -189,7 +190,7 @@ final class PeersTest {
      * destination.
      */
     @Test
-    void port0IsNoPeerOfAChannelNorOfData() {
+    void port0IsInvalidForChannelsAndData() {
         assertTrue(client.permit(PEER.withPort(0)).isSuccess());
         assertEquals(400, client.bind(0x4000, PEER.withPort(0)).error());
         assertEquals("BAD_REQUEST alice: port 0 of " + PEER.withPort(0), sim.lastRefusal());
@@ -216,7 +217,8 @@ final class PeersTest {
         client.channelData(0x4001, "the channel is over");
         assertEquals(1, sim.dropped(DropReason.UNBOUND_CHANNEL));
         sim.fromPeer(port, PEER, new byte[1]);
-        assertEquals(StunMethod.DATA, new Reply(client.received()).message().method());
+        assertEquals(
+                StunMethod.DATA, new StunResponse(client.received()).message().method());
         client.nonce = new byte[0];
         assertTrue(client.bind(0x4002, PEER).isSuccess(), "the peer is free for another channel");
         assertTrue(client.bind(0x4001, OTHER).isSuccess(), "the channel is free for another peer");
@@ -228,7 +230,7 @@ final class PeersTest {
     }
 
     @Test
-    void anIcmpErrorReachesTheClientThatMayKnow() {
+    void icmpErrorIsForwardedOnlyWithAPermission() {
         FakeSockets.Socket socket = sim.socket(port);
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 3, 4, 1280);
         assertNull(client.leg.received.poll(), "no permission, no news");
@@ -236,7 +238,7 @@ final class PeersTest {
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 8, 0, 0);
         assertNull(client.leg.received.poll(), "an echo request is no error");
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 3, 4, 1280);
-        Reply reply = new Reply(client.received());
+        StunResponse reply = new StunResponse(client.received());
         assertEquals(StunMethod.DATA, reply.message().method());
         assertEquals(PEER, reply.address(AttributeType.XOR_PEER_ADDRESS));
         assertArrayEquals(new byte[] {0, 0, 6, 4, 0, 0, 5, 0}, reply.message().value(AttributeType.ICMP));
@@ -253,9 +255,9 @@ final class PeersTest {
     @Test
     void dontFragmentMeansNothingWithIpv6() {
         TransportAddress peer6 = SimRelay.address("2620:fe::9", 7000);
-        Client dual = sim.client();
+        SimTurnClient dual = sim.client();
         dual.allocate(w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, 2 << 24));
-        Client from6 = sim.client(Transport.UDP, "2001:db8::7");
+        SimTurnClient from6 = sim.client(Transport.UDP, "2001:db8::7");
         int ipv4Port = from6.allocate().relayedPort();
         dual.permit(peer6);
         from6.permit(PEER);
@@ -268,7 +270,7 @@ final class PeersTest {
         assertFalse(unfragmented(from6, ipv4Port, PEER), "IPv6 from the client");
     }
 
-    private boolean unfragmented(Client from, int relayedPort, TransportAddress peer) {
+    private boolean unfragmented(SimTurnClient from, int relayedPort, TransportAddress peer) {
         ByteBuf out = sim.allocator.heapBuffer();
         new StunWriter()
                 .begin(out, StunMethod.SEND.type(StunClass.INDICATION), 1, 2)
@@ -293,7 +295,7 @@ final class PeersTest {
     }
 
     @Test
-    void datagramsThatSayMoreThanTheyHaveAreDropped() {
+    void truncatedChannelDataIsDropped() {
         client.bind(0x4001, PEER);
         sim.relay().fromClient(client.leg, sim.buffer(new byte[] {0x40, 1, 0, 5, 1, 2, 3, 4}));
         sim.relay().fromClient(client.leg, sim.buffer(new byte[] {0x40, 1, 0}));

@@ -38,7 +38,7 @@ final class RelayScript {
     private static final StunMethod[] METHODS = StunMethod.values();
 
     private final SimRelay sim = new SimRelay();
-    private final Client[] clients = {
+    private final SimTurnClient[] clients = {
         sim.client(),
         sim.client().as("bob", "builder"),
         sim.client(Transport.TCP, "9.0.0.1"),
@@ -62,7 +62,7 @@ final class RelayScript {
         sim.with(old -> new RelaySettings(
                 old.realm(), old.publicIpv4(), old.publicIpv6(), 600, 3600, 600, 8, 8, 4, 100_000, true, true, 1000));
         while (at < input.length) {
-            Client client = clients[next() & 3];
+            SimTurnClient client = clients[next() & 3];
             step(next() & 7, client);
             Arrays.stream(clients).forEach(each -> each.leg.received.clear());
         }
@@ -71,7 +71,7 @@ final class RelayScript {
         sim.assertEmpty();
     }
 
-    private void step(int what, Client client) {
+    private void step(int what, SimTurnClient client) {
         switch (what) {
             case 0 -> raw(client, take(next() * 2));
             case 1 -> signed(client);
@@ -84,7 +84,7 @@ final class RelayScript {
         }
     }
 
-    private void raw(Client client, byte[] bytes) {
+    private void raw(SimTurnClient client, byte[] bytes) {
         boolean unproved =
                 client.leg.allocation() == null && !client.leg.transport().isConnected();
         sim.relay().fromClient(client.leg, sim.buffer(bytes));
@@ -102,7 +102,7 @@ final class RelayScript {
         return bytes;
     }
 
-    private void signed(Client client) {
+    private void signed(SimTurnClient client) {
         StunMethod method = METHODS[next() % METHODS.length];
         if (client.nonce.length == 0) {
             client.challenged();
@@ -133,23 +133,23 @@ final class RelayScript {
         }
     }
 
-    private void reach(Client client) {
+    private void reach(SimTurnClient client) {
         TransportAddress peer = peers[next() % peers.length];
         if (client.nonce.length > 0) {
             int channel = 0x4000 + (next() & 3);
-            Reply reply = (next() & 1) == 0 ? client.permit(peer) : client.bind(channel, peer);
+            StunResponse reply = (next() & 1) == 0 ? client.permit(peer) : client.bind(channel, peer);
             Assertions.assertTrue(reply.isSuccess() || reply.error() > 299);
         }
         client.send(peer, "data");
     }
 
-    private void allocate(Client client) {
+    private void allocate(SimTurnClient client) {
         boolean tcp = client.leg.transport().isStream() && (next() & 1) == 0;
         byte[] even = {(byte) (next() << 7)};
         int options = next();
         client.nonce = new byte[0];
         client.ask(StunMethod.ALLOCATE, w -> {
-            w.number(AttributeType.REQUESTED_TRANSPORT, tcp ? Client.TCP_PEERS : Client.UDP_PEERS);
+            w.number(AttributeType.REQUESTED_TRANSPORT, tcp ? SimTurnClient.TCP_PEERS : SimTurnClient.UDP_PEERS);
             if ((options & 1) != 0) {
                 w.value(AttributeType.EVEN_PORT, even);
             }
@@ -162,7 +162,7 @@ final class RelayScript {
         });
     }
 
-    private void tcp(Client client) {
+    private void tcp(SimTurnClient client) {
         if (!sim.sockets.connecting.isEmpty()) {
             FakeSockets.Connecting connecting = sim.sockets.connecting.remove(0);
             connecting.outcome().connected((next() & 1) == 0 ? null : new FakeSockets.Connection(connecting.peer()));
@@ -173,10 +173,10 @@ final class RelayScript {
             FakeSockets.Connection peer = new FakeSockets.Connection(peers[next() % peers.length]);
             sim.relay().fromPeer(listening.get(0), peer);
             if ((next() & 1) == 0) {
-                sim.relay().ended(peer);
+                sim.relay().peerClosed(peer);
             }
         } else if (client.leg.transport().isStream()) {
-            sim.relay().gone(client.leg);
+            sim.relay().clientClosed(client.leg);
         }
     }
 

@@ -30,15 +30,15 @@ final class SimRelay {
     PortPool ports = new PortPool(24000, 24099, new SeededRandom(1));
     AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 1_000_000, 0, 0));
     PeerPolicy peers = new AllowAll();
-    Alternates alternates = Alternates.NONE;
-    Neighbours neighbours = Neighbours.NONE;
+    AlternateServers alternates = AlternateServers.NONE;
+    SiblingRelays neighbours = SiblingRelays.NONE;
     private @Nullable Relay relay;
     private int nextClientPort = 40000;
 
     /** Every peer may be reached. */
     static final class AllowAll implements PeerPolicy {
         @Override
-        public @Nullable String refuses(long high, long low, int port, boolean tcp) {
+        public @Nullable String denialReason(long high, long low, int port, boolean tcp) {
             return null;
         }
 
@@ -48,7 +48,7 @@ final class SimRelay {
         }
 
         @Override
-        public long changes() {
+        public long version() {
             return 0;
         }
     }
@@ -64,7 +64,7 @@ final class SimRelay {
 
     /** Creates another relay of the same process. */
     Relay another(int index, NonceSecret secret) {
-        Relay.Parts parts = new Relay.Parts(
+        Relay.Dependencies parts = new Relay.Dependencies(
                 settings,
                 sockets,
                 ports,
@@ -74,7 +74,7 @@ final class SimRelay {
                 quotas,
                 alternates,
                 neighbours,
-                new Told(),
+                new RecordingListener(),
                 clock,
                 allocator);
         return new Relay(index, parts, new SeededRandom(1));
@@ -85,13 +85,13 @@ final class SimRelay {
         return this;
     }
 
-    Client client() {
+    SimTurnClient client() {
         return client(Transport.UDP, "203.0.113.7");
     }
 
-    Client client(Transport transport, String ip) {
+    SimTurnClient client(Transport transport, String ip) {
         FakeLeg leg = new FakeLeg(new FiveTuple(address(ip, nextClientPort++), SERVER, transport));
-        return new Client(this, leg);
+        return new SimTurnClient(this, leg);
     }
 
     /** Asserts that no client state remains. */
@@ -150,7 +150,7 @@ final class SimRelay {
         return Unpooled.copiedBuffer(bytes);
     }
 
-    private final class Told implements RelayEvents {
+    private final class RecordingListener implements RelayEventListener {
         @Override
         public void opened(AllocationView allocation) {
             events.add("opened " + allocation.account());
@@ -162,7 +162,7 @@ final class SimRelay {
         }
 
         @Override
-        public void refused(FiveTuple client, @Nullable String username, Refusal reason, String detail) {
+        public void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail) {
             refusals.add(reason + (username == null ? "" : " " + username) + (detail.isEmpty() ? "" : ": " + detail));
         }
     }

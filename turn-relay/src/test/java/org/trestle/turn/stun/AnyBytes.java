@@ -12,9 +12,9 @@ final class AnyBytes {
 
     static void read(byte[] input) {
         ByteBuf bytes = Unpooled.wrappedBuffer(input);
-        if (input.length >= Framing.PREFIX) {
-            int length = Framing.frameLength(bytes, 0);
-            assertTrue(length == Framing.NOT_TURN || (length >= 4 && length <= 65_555 && length % 4 == 0));
+        if (input.length >= TurnFraming.PREFIX) {
+            int length = TurnFraming.frameLength(bytes, 0);
+            assertTrue(length == TurnFraming.NOT_TURN || (length >= 4 && length <= 65_555 && length % 4 == 0));
         }
         StunMessage message = new StunMessage();
         if (!message.read(bytes)) {
@@ -32,8 +32,8 @@ final class AnyBytes {
             message.value(message.attribute(i));
             message.number(message.attribute(i), 4, 4);
         }
-        Fingerprint.isRightOrAbsent(message);
-        new Integrity().check(message, KEY);
+        StunFingerprint.isValidOrAbsent(message);
+        new MessageIntegrity().check(message, KEY);
         message.method();
         assertEquals(0, bytes.readerIndex());
     }

@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 final class LongTermKeyTest {
 
     @Test
-    void whatIsAsciiIsAnOpaqueStringAsItIs() {
+    void asciiIsUnchanged() {
         String plain = "1795318200:alice@example.com \t\u007f";
         assertSame(plain, LongTermKey.opaque(plain));
     }
 
     @Test
-    void otherSpacesBecomeOneAndLettersAreComposed() {
+    void spacesAreMappedAndTextIsComposed() {
         assertEquals("a b c", LongTermKey.opaque("a\u00a0b\u3000c"));
         assertEquals("\u00e9\u00df", LongTermKey.opaque("e\u0301\u00df"));
         assertArrayEquals(

@@ -39,7 +39,7 @@ final class VectorsTest {
             + "0014000b6578616d706c652e6f726700001d000400020000"
             + "001c0020b5c7bf005b6c52a21c51c5e892f81924136296cb927c43149309278cc6518e65";
 
-    private final Integrity integrity = new Integrity();
+    private final MessageIntegrity integrity = new MessageIntegrity();
 
     @Test
     void sampleRequest() {
@@ -48,8 +48,8 @@ final class VectorsTest {
         assertEquals(StunClass.REQUEST, message.messageClass());
         assertEquals("STUN test client", message.text(AttributeType.SOFTWARE));
         assertEquals("evtj:h6vY", message.text(AttributeType.USERNAME));
-        assertEquals(Integrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
-        assertTrue(Fingerprint.isRightOrAbsent(message));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
+        assertTrue(StunFingerprint.isValidOrAbsent(message));
     }
 
     @Test
@@ -57,8 +57,8 @@ final class VectorsTest {
         StunMessage message = read(IPV4_RESPONSE);
         assertEquals(StunClass.SUCCESS, message.messageClass());
         assertEquals("192.0.2.1:32853", mapped(message).toString());
-        assertEquals(Integrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
-        assertTrue(Fingerprint.isRightOrAbsent(message));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
+        assertTrue(StunFingerprint.isValidOrAbsent(message));
     }
 
     @Test
@@ -66,8 +66,8 @@ final class VectorsTest {
         StunMessage message = read(IPV6_RESPONSE);
         assertEquals(
                 "[2001:db8:1234:5678:11:2233:4455:6677]:32853", mapped(message).toString());
-        assertEquals(Integrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
-        assertTrue(Fingerprint.isRightOrAbsent(message));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(message, SHORT_TERM));
+        assertTrue(StunFingerprint.isValidOrAbsent(message));
     }
 
     @Test
@@ -76,8 +76,8 @@ final class VectorsTest {
         // This password is the result of applying SASLprep to "The<U+00AD>M<U+00AA>tr<U+2168>".
         byte[] key = LongTermKey.of(PasswordAlgorithm.MD5, KATAKANA, "example.org", "TheMatrIX");
         assertEquals(KATAKANA, message.text(AttributeType.USERNAME));
-        assertEquals(Integrity.Check.RIGHT, integrity.check(message, key));
-        assertEquals(Integrity.Check.WRONG, integrity.check(message, SHORT_TERM));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(message, key));
+        assertEquals(MessageIntegrity.Check.WRONG, integrity.check(message, SHORT_TERM));
     }
 
     @Test
@@ -86,11 +86,11 @@ final class VectorsTest {
         byte[] key = LongTermKey.of(PasswordAlgorithm.SHA_256, KATAKANA, "example.org", "TheMatrIX");
         assertArrayEquals(LongTermKey.userHash(KATAKANA, "example.org"), message.value(AttributeType.USERHASH));
         assertEquals(2, message.number(AttributeType.PASSWORD_ALGORITHM, 2, 4));
-        assertEquals(Integrity.Check.RIGHT, integrity.check(message, key));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(message, key));
     }
 
     @Test
-    void whatIsWrittenIsTheSampleAgain() {
+    void writerReproducesTheSample() {
         StunMessage message = read(IPV4_RESPONSE);
         ByteBuf out = Unpooled.buffer();
         new StunWriter()
@@ -106,8 +106,8 @@ final class VectorsTest {
         assertTrue(again.read(out));
         assertEquals(ByteBufUtil.hexDump(message.bytes(), 0, 31), ByteBufUtil.hexDump(out, 0, 31));
         assertEquals(0, out.getByte(35));
-        assertEquals(Integrity.Check.RIGHT, integrity.check(again, SHORT_TERM));
-        assertTrue(Fingerprint.isRightOrAbsent(again));
+        assertEquals(MessageIntegrity.Check.RIGHT, integrity.check(again, SHORT_TERM));
+        assertTrue(StunFingerprint.isValidOrAbsent(again));
     }
 
     @Test
@@ -118,9 +118,9 @@ final class VectorsTest {
             byte[] changed = sample.clone();
             changed[bit / 8] ^= (byte) (1 << bit % 8);
             boolean passes = message.read(Unpooled.wrappedBuffer(changed))
-                    && Fingerprint.isRightOrAbsent(message)
+                    && StunFingerprint.isValidOrAbsent(message)
                     && message.has(AttributeType.FINGERPRINT)
-                    && integrity.check(message, SHORT_TERM) == Integrity.Check.RIGHT;
+                    && integrity.check(message, SHORT_TERM) == MessageIntegrity.Check.RIGHT;
             assertFalse(passes, "bit " + bit);
         }
     }

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.Subscriber;
+import org.trestle.auth.attempts.AddressKey;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
@@ -107,7 +107,7 @@ public final class HandshakeGate {
 
     /** Prefers handshakes from this address for a while, because a resumable session has lost its connection from there. */
     public void expectReturn(InetSocketAddress peer) {
-        returning.add(Subscriber.of(peer));
+        returning.add(AddressKey.of(peer));
     }
 
     /**
@@ -125,7 +125,7 @@ public final class HandshakeGate {
                 return false;
             }
         }
-        String address = Subscriber.of(peer);
+        String address = AddressKey.of(peer);
         Preference preference = preference(peer, address, tlsCompleted);
         synchronized (lock) {
             if (queue(preference).hasRoom(address, preference == Preference.NEW ? ahead : 0)) {
@@ -143,7 +143,7 @@ public final class HandshakeGate {
      * @param tlsCompleted whether the client has completed TLS, so that a refusal would waste that work
      */
     public Handshake begin(InetSocketAddress peer, ScheduledExecutorService loop, boolean tlsCompleted) {
-        String address = Subscriber.of(peer);
+        String address = AddressKey.of(peer);
         Handshake handshake = new Handshake(this, address, preference(peer, address, tlsCompleted), loop);
         boolean admitted;
         synchronized (lock) {

@@ -18,7 +18,7 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
     public static final String ANY = "*";
 
     /** How long a browser may cache a preflight response, in seconds. */
-    private static final String DAY = "86400";
+    private static final String PREFLIGHT_MAX_AGE_SECONDS = "86400";
 
     public CrossOrigin {
         origins =
@@ -31,18 +31,18 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
     }
 
     @Override
-    public int mostContent() {
-        return route.mostContent();
+    public int maxBodyBytes() {
+        return route.maxBodyBytes();
     }
 
     @Override
-    public int mostOfStrangers() {
-        return route.mostOfStrangers();
+    public int maxUnauthenticatedBytes() {
+        return route.maxUnauthenticatedBytes();
     }
 
     @Override
-    public boolean knows(byte[] content) {
-        return route.knows(content);
+    public boolean isAuthenticated(byte[] content) {
+        return route.isAuthenticated(content);
     }
 
     @Override
@@ -55,7 +55,7 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
         if (refusal != null) {
             return HttpRoute.now(varying(refusal));
         }
-        return (isPreflight(request) ? HttpRoute.now(leave()) : route.answer(request))
+        return (isPreflight(request) ? HttpRoute.now(preflightResponse()) : route.answer(request))
                 .thenApply(answer -> varying(answer.with(
                         HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origins.contains(ANY) ? ANY : origin)));
     }
@@ -70,11 +70,11 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
                 && request.header(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD) != null;
     }
 
-    private static HttpAnswer leave() {
+    private static HttpAnswer preflightResponse() {
         return HttpAnswer.empty(HttpResponseStatus.NO_CONTENT)
                 .with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, "GET, POST")
                 .with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "Content-Type")
-                .with(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, DAY);
+                .with(HttpHeaderNames.ACCESS_CONTROL_MAX_AGE, PREFLIGHT_MAX_AGE_SECONDS);
     }
 
     /** Tells caches that the response depends on the origin, unless all origins are allowed. */
@@ -105,7 +105,10 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
             return null;
         }
         return new WebSocket(
-                socket.subprotocol(), socket.mostOfStrangers(), socket.mostFrame(), new WebSocket.Opener() {
+                socket.subprotocol(),
+                socket.maxUnauthenticatedBytes(),
+                socket.maxMessageBytes(),
+                new WebSocket.Opener() {
                     @Override
                     public @Nullable HttpAnswer refusal(HttpRequest request) {
                         return CrossOrigin.this.refusal(request);

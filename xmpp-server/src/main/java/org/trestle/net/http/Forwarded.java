@@ -15,13 +15,13 @@ import org.trestle.net.ReportedAddress;
  *
  * @param client the client's address
  * @param secure whether the client itself uses HTTPS
- * @param mayGoOn whether the request may be served instead of being redirected to HTTPS
+ * @param mayServe whether the request may be served instead of being redirected to HTTPS
  */
-record Forwarded(InetSocketAddress client, boolean secure, boolean mayGoOn) {
+record Forwarded(InetSocketAddress client, boolean secure, boolean mayServe) {
     /** An address with a port, which some proxies append. */
     private static final Pattern WITH_PORT = Pattern.compile("([0-9.]+|\\[[^]]+]):\\d+");
 
-    static Forwarded of(HttpHeaders headers, Visitor visitor) {
+    static Forwarded of(HttpHeaders headers, HttpPeer visitor) {
         if (!visitor.trusted()) {
             return new Forwarded(visitor.peer(), visitor.encrypted(), visitor.encrypted());
         }

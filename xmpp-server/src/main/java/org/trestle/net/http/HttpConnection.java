@@ -49,18 +49,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * The default content security policy. It keeps browsers from executing anything in a response, which may contain
      * untrusted text.
      */
-    private static final String NO_PAGE = "default-src 'none'; frame-ancestors 'none'; sandbox";
+    private static final String DEFAULT_CONTENT_SECURITY_POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox";
 
     private static final Duration LINGER = Duration.ofSeconds(1);
 
     private final HttpServer server;
-    private final Visitor visitor;
-    private final Deque<Incoming> waiting = new ArrayDeque<>();
+    private final HttpPeer visitor;
+    private final Deque<IncomingRequest> waiting = new ArrayDeque<>();
 
-    private @Nullable Incoming incoming;
+    private @Nullable IncomingRequest incoming;
     private @Nullable ChannelFuture closing;
     private io.netty.util.concurrent.@Nullable Future<?> deadline;
-    private @Nullable Incoming answering;
+    private @Nullable IncomingRequest answering;
 
     private final BufferGuard guard;
     private final RequestGate gate = new RequestGate(this::wantsInput);
@@ -77,7 +77,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** The decoder keeps a scratch buffer as large as the longest line that it has seen. */
     private long largestUndecoded;
 
-    HttpConnection(HttpServer server, Visitor visitor, BufferGuard guard) {
+    HttpConnection(HttpServer server, HttpPeer visitor, BufferGuard guard) {
         this.server = server;
         this.visitor = visitor;
         this.guard = guard;
@@ -106,9 +106,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         long undecoded = undecodedBytes();
         // Every four bytes of an incomplete head may be a parsed field.
         long fields = Math.min(undecoded / 4, LimitedHeaders.MAX_FIELDS);
-        long bytes = gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * Incoming.FIELD_OVERHEAD_BYTES;
+        long bytes =
+                gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * IncomingRequest.FIELD_OVERHEAD_BYTES;
         bytes += (incoming == null ? 0 : incoming.bytes()) + (answering == null ? 0 : answering.bytes());
-        for (Incoming request : waiting) {
+        for (IncomingRequest request : waiting) {
             bytes += request.bytes();
         }
         return closing == null ? bytes : 0;
@@ -124,7 +125,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns the action for {@link HttpRequest#reserve}. */
-    private Runnable reserve(ChannelHandlerContext context, Incoming request) {
+    private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
         return () -> onLoop(context, () -> {
             request.ofOperator();
             visitor.ticket().authenticated();
@@ -145,7 +146,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         guard.charge(BufferGuard.Output.HTTP);
         guard.measure(this::bufferedBytes);
         priority(context, Priority.UNAUTHENTICATED);
-        within(context, server.limits().request());
+        setTimeout(context, server.limits().request());
     }
 
     @Override
@@ -153,28 +154,28 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         decodedBytes += undecodedBytes();
         try {
             if (closing == null && !context.isRemoved() && message instanceof HttpObject part) {
-                take(context, part);
+                receive(context, part);
             }
         } finally {
             ReferenceCountUtil.release(message);
         }
     }
 
-    private void take(ChannelHandlerContext context, HttpObject part) {
+    private void receive(ChannelHandlerContext context, HttpObject part) {
         if (part.decoderResult().isFailure()) {
-            refuse(context, Incoming.unreadable(part.decoderResult().cause(), meant(part)));
+            refuse(context, IncomingRequest.unreadable(part.decoderResult().cause(), routeOf(part)));
             return;
         }
         if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
             begin(context, head);
         }
-        Incoming current = incoming;
+        IncomingRequest current = incoming;
         if (current == null || !(part instanceof HttpContent content)) {
             return;
         }
-        HttpAnswer tooMuch = current.add(content.content(), server.room());
-        if (tooMuch != null) {
-            refuse(context, tooMuch);
+        HttpAnswer overLimit = current.add(content.content(), server.bodyBudget());
+        if (overLimit != null) {
+            refuse(context, overLimit);
             return;
         }
         if (part instanceof LastHttpContent) {
@@ -187,8 +188,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Stops reading a large body until its route has checked the client's credentials. */
-    private void authorize(ChannelHandlerContext context, Incoming request) {
-        if (request.isKnown()) {
+    private void authorize(ChannelHandlerContext context, IncomingRequest request) {
+        if (request.isAuthenticated()) {
             priority(context, Priority.ANONYMOUS);
         }
         authorizing = true;
@@ -207,7 +208,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns the route of a request that could only be partly decoded. */
-    private HttpRoute meant(HttpObject part) {
+    private HttpRoute routeOf(HttpObject part) {
         if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
             return server.route(new QueryStringDecoder(head.uri()).rawPath());
         }
@@ -217,16 +218,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private void begin(ChannelHandlerContext context, io.netty.handler.codec.http.HttpRequest head) {
         if (answering == null && !writing) {
             priority(context, Priority.UNAUTHENTICATED);
-            within(context, server.limits().request());
+            setTimeout(context, server.limits().request());
         }
-        Incoming started = Incoming.of(head, visitor, server::route);
+        IncomingRequest started = IncomingRequest.of(head, visitor, server::route);
         HttpAnswer refusal = started.refusal();
         if (refusal != null) {
             refuse(context, refusal);
             return;
         }
         incoming = started;
-        if (started.awaitsLeave()) {
+        if (started.expectsContinue()) {
             context.writeAndFlush(new DefaultFullHttpResponse(
                     HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
         }
@@ -236,9 +237,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         if (answering != null || writing || closing != null || context.isRemoved()) {
             return;
         }
-        Incoming first = waiting.poll();
+        IncomingRequest first = waiting.poll();
         if (first == null) {
-            within(
+            setTimeout(
                     context,
                     incoming == null ? server.limits().idle() : server.limits().request());
             gate.feed();
@@ -252,7 +253,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         answering = first;
         cancelDeadline();
-        if (first.isKnown()) {
+        if (first.isAuthenticated()) {
             visitor.ticket().authenticated();
             priority(context, Priority.ANONYMOUS);
         }
@@ -262,12 +263,15 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void answered(
-            ChannelHandlerContext context, Incoming to, @Nullable HttpAnswer answer, @Nullable Throwable failed) {
+            ChannelHandlerContext context,
+            IncomingRequest to,
+            @Nullable HttpAnswer answer,
+            @Nullable Throwable failed) {
         answering = null;
-        to.release(server.room());
+        to.release(server.bodyBudget());
         if (answer == null) {
             server.counters().count(HttpEvent.INTERNAL_ERROR);
-            LOG.error("HTTP request failed: internal error: {}", to.words(), failed);
+            LOG.error("HTTP request failed: internal error: {}", to.describe(), failed);
         }
         if (context.isRemoved() || closing != null) {
             return; // The client has left, or has already received a refusal.
@@ -284,11 +288,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         writing = true;
         ChannelFuture written = write(context, to, answer, to.keepsAlive());
         if (!written.isDone()) {
-            within(context, server.limits().request().plusSeconds(answer.content().length / MIN_READ_BYTES_PER_SECOND));
+            setTimeout(
+                    context,
+                    server.limits().request().plusSeconds(answer.content().length / MIN_READ_BYTES_PER_SECOND));
         }
         if (!to.keepsAlive()) {
             closing = written.addListener(ChannelFutureListener.CLOSE);
-            forget();
+            releaseRequests();
             return;
         }
         // A new task lets other connections run between pipelined requests.
@@ -308,25 +314,25 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      */
     private void refuse(ChannelHandlerContext context, HttpAnswer why) {
         server.counters().count(HttpEvent.REFUSED);
-        forget();
-        closing = write(context, null, why, false).addListener(written -> endOurSide(context.channel()));
+        releaseRequests();
+        closing = write(context, null, why, false).addListener(written -> shutdownOutput(context.channel()));
         // Input is briefly read and discarded. Otherwise the client would see a connection reset instead of the
         // response.
-        within(context, LINGER);
+        setTimeout(context, LINGER);
         gate.feed();
     }
 
     /** Releases the requests that will not be answered. */
-    private void forget() {
+    private void releaseRequests() {
         if (incoming != null) {
-            incoming.release(server.room());
+            incoming.release(server.bodyBudget());
             incoming = null;
         }
-        waiting.forEach(request -> request.release(server.room()));
+        waiting.forEach(request -> request.release(server.bodyBudget()));
         waiting.clear();
     }
 
-    private static void endOurSide(Channel channel) {
+    private static void shutdownOutput(Channel channel) {
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         if (tls != null) {
             tls.closeOutbound();
@@ -336,7 +342,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     private static ChannelFuture write(
-            ChannelHandlerContext context, @Nullable Incoming to, HttpAnswer answer, boolean keepAlive) {
+            ChannelHandlerContext context, @Nullable IncomingRequest to, HttpAnswer answer, boolean keepAlive) {
         boolean headOnly = to != null && to.method().equals(HttpMethod.HEAD);
         FullHttpResponse response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
@@ -349,11 +355,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 .set("x-content-type-options", "nosniff");
         answer.headers().forEach(line -> response.headers().add(line.name(), line.value()));
         // The headers of a 304 response would replace those of the browser's cached copy.
-        boolean kept = answer.status().equals(HttpResponseStatus.NOT_MODIFIED);
-        if (!kept && !response.headers().contains(HttpHeaderNames.CONTENT_SECURITY_POLICY)) {
-            response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, NO_PAGE);
+        boolean notModified = answer.status().equals(HttpResponseStatus.NOT_MODIFIED);
+        if (!notModified && !response.headers().contains(HttpHeaderNames.CONTENT_SECURITY_POLICY)) {
+            response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DEFAULT_CONTENT_SECURITY_POLICY);
         }
-        if (!kept && !answer.status().equals(HttpResponseStatus.NO_CONTENT)) {
+        if (!notModified && !answer.status().equals(HttpResponseStatus.NO_CONTENT)) {
             response.headers().set(HttpHeaderNames.CONTENT_LENGTH, answer.content().length);
         }
         if (!keepAlive) {
@@ -364,8 +370,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         return context.writeAndFlush(response);
     }
 
-    private void upgrade(ChannelHandlerContext context, Incoming first, HttpRoute.WebSocket socket) {
-        first.release(server.room());
+    private void upgrade(ChannelHandlerContext context, IncomingRequest first, HttpRoute.WebSocket socket) {
+        first.release(server.bodyBudget());
         HttpRequest request = first.withoutBody(() -> {});
         HttpAnswer refusal = WebSockets.refusal(request, socket);
         if (refusal == null) {
@@ -375,7 +381,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, refusal);
             return;
         }
-        WebSocketLink link = new WebSocketLink(context.channel(), visitor.ticket(), socket.mostFrame());
+        WebSocketLink link = new WebSocketLink(context.channel(), visitor.ticket(), socket.maxMessageBytes());
         io.netty.channel.ChannelHandler frames = socket.opener().open(request, link);
         if (frames == null) {
             refuse(
@@ -387,20 +393,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         cancelDeadline();
         server.counters().count(HttpEvent.WEB_SOCKET);
-        forget();
+        releaseRequests();
         context.pipeline().remove(gate);
         guard.charge(BufferGuard.Output.BEFORE_LOGIN);
         guard.priority(Priority.UNAUTHENTICATED);
         WebSockets.open(context, this, first, socket, frames);
     }
 
-    private void within(ChannelHandlerContext context, Duration time) {
+    private void setTimeout(ChannelHandlerContext context, Duration time) {
         cancelDeadline();
-        deadline = context.executor().schedule(() -> late(context), time.toMillis(), TimeUnit.MILLISECONDS);
+        deadline = context.executor().schedule(() -> onTimeout(context), time.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void late(ChannelHandlerContext context) {
-        Incoming current = incoming;
+    private void onTimeout(ChannelHandlerContext context) {
+        IncomingRequest current = incoming;
         if (writing) {
             server.counters().count(HttpEvent.TIMED_OUT);
             guard.abort();
@@ -432,7 +438,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         cancelDeadline();
-        forget();
+        releaseRequests();
         if (answering != null) {
             answering.abandon();
         }

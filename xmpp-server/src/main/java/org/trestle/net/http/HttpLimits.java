@@ -6,7 +6,7 @@ import java.time.Duration;
  * The limits of an HTTP server.
  *
  * @param connections the maximum number of open connections
- * @param strangersPerAddress the maximum number of unauthenticated connections per IPv4 address or IPv6 /64 network
+ * @param unauthenticatedPerAddress the maximum number of unauthenticated connections per IPv4 address or IPv6 /64 network
  * @param line the maximum size of the request line, in bytes
  * @param head the maximum total size of a request's headers, in bytes
  * @param contents the memory for the bodies of all operators' requests, beyond 8 KiB of each, in bytes
@@ -14,7 +14,13 @@ import java.time.Duration;
  * @param idle the maximum idle time between two requests
  */
 public record HttpLimits(
-        int connections, int strangersPerAddress, int line, int head, int contents, Duration request, Duration idle) {
+        int connections,
+        int unauthenticatedPerAddress,
+        int line,
+        int head,
+        int contents,
+        Duration request,
+        Duration idle) {
     public static final HttpLimits DEFAULT =
             new HttpLimits(20_000, 100, 8192, 16_384, 16 << 20, Duration.ofSeconds(20), Duration.ofSeconds(75));
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param client the client's address, as reported by a trusted proxy if there is one
  * @param secure whether the client uses HTTPS, to this node or to a trusted proxy
  * @param host the requested host and port, as in a URL
- * @param gone completes if the connection closes before the response is sent
+ * @param disconnected completes if the connection closes before the response is sent
  * @param reserve protects the connection from being shed; run it, on any thread, once the client has proved to be an
  *     operator
  */
@@ -30,7 +30,7 @@ public record HttpRequest(
         InetSocketAddress client,
         boolean secure,
         String host,
-        CompletableFuture<Void> gone,
+        CompletableFuture<Void> disconnected,
         Runnable reserve) {
 
     /** Creates a request that has no connection to protect. */
@@ -43,8 +43,8 @@ public record HttpRequest(
             InetSocketAddress client,
             boolean secure,
             String host,
-            CompletableFuture<Void> gone) {
-        this(method, path, query, headers, content, client, secure, host, gone, () -> {});
+            CompletableFuture<Void> disconnected) {
+        this(method, path, query, headers, content, client, secure, host, disconnected, () -> {});
     }
 
     /** Returns the first value of a query parameter, or null if there is none. */

@@ -19,20 +19,20 @@ public interface HttpRoute {
     }
 
     /** Returns the maximum body size in bytes. A larger body is refused while it is being received. */
-    default int mostContent() {
+    default int maxBodyBytes() {
         return 0;
     }
 
-    /** Returns the maximum body size in bytes for clients that {@link #knows} does not recognize. */
-    default int mostOfStrangers() {
-        return mostContent();
+    /** Returns the maximum body size in bytes for clients that {@link #isAuthenticated} does not recognize. */
+    default int maxUnauthenticatedBytes() {
+        return maxBodyBytes();
     }
 
     /**
      * Whether the beginning of this body identifies an authenticated client. If so, its connection no longer counts as
      * unauthenticated.
      */
-    default boolean knows(byte[] content) {
+    default boolean isAuthenticated(byte[] content) {
         return false;
     }
 
@@ -53,11 +53,11 @@ public interface HttpRoute {
      * The WebSocket support of a route (RFC 6455).
      *
      * @param subprotocol the subprotocol that the client must offer
-     * @param mostOfStrangers the maximum message size before authentication, in bytes
-     * @param mostFrame the maximum message size after {@link WebSocketLink#known}, in bytes
+     * @param maxUnauthenticatedBytes the maximum message size before authentication, in bytes
+     * @param maxMessageBytes the maximum message size after {@link WebSocketLink#authenticated}, in bytes
      * @param opener creates the message handler, which receives the raw bytes and must validate their encoding
      */
-    record WebSocket(String subprotocol, int mostOfStrangers, int mostFrame, Opener opener) {
+    record WebSocket(String subprotocol, int maxUnauthenticatedBytes, int maxMessageBytes, Opener opener) {
 
         /**
          * Creates the frame handler of one connection, or returns null to refuse the connection because a limit is

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
-import org.trestle.net.Tally;
+import org.trestle.net.EventCounters;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.port.PortService;
 
@@ -30,9 +30,9 @@ public final class HttpServer implements PortService {
     public static final String ALPN = "http/1.1";
 
     /** Responses below this size in bytes are not compressed. */
-    private static final int COMPRESSED = 1024;
+    private static final int MIN_COMPRESSED_BYTES = 1024;
 
-    private static final HttpRoute NOWHERE = new HttpRoute() {
+    private static final HttpRoute NOT_FOUND_ROUTE = new HttpRoute() {
         @Override
         public boolean serves(String path) {
             return true;
@@ -45,10 +45,10 @@ public final class HttpServer implements PortService {
     };
 
     private final Settings settings;
-    private final Tally<HttpEvent> counters = new Tally<>(HttpEvent.class);
-    private final Tally<Admission.Event> arrivals = new Tally<>(Admission.Event.class);
+    private final EventCounters<HttpEvent> counters = new EventCounters<>(HttpEvent.class);
+    private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
     private final Admission admission;
-    private final ContentRoom room;
+    private final BodyMemoryBudget bodyBudget;
     private final AtomicInteger unanswered = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
@@ -69,9 +69,9 @@ public final class HttpServer implements PortService {
 
     public HttpServer(Settings settings) {
         this.settings = settings;
-        this.room = new ContentRoom(settings.limits().contents());
+        this.bodyBudget = new BodyMemoryBudget(settings.limits().contents());
         this.admission =
-                new Admission(settings.limits().connections(), settings.limits().strangersPerAddress(), arrivals);
+                new Admission(settings.limits().connections(), settings.limits().unauthenticatedPerAddress(), arrivals);
     }
 
     @Override
@@ -80,7 +80,7 @@ public final class HttpServer implements PortService {
     }
 
     @Override
-    public String missing() {
+    public String unavailableTag() {
         return "no-http";
     }
 
@@ -100,19 +100,19 @@ public final class HttpServer implements PortService {
     }
 
     @Override
-    public boolean isMeant(@Nullable String serverName, String address) {
+    public boolean matchesWithoutAlpn(@Nullable String serverName, String address) {
         return false;
     }
 
     /** An HTTP request begins with a method in upper case (RFC 9112 3.1). */
     @Override
-    public Boolean begins(ByteBuf bytes) {
+    public Boolean recognizes(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());
         return first >= 'A' && first <= 'Z';
     }
 
     @Override
-    public @Nullable CompletionStage<Void> take(Channel channel, Caller caller) {
+    public @Nullable CompletionStage<Void> takeOver(Channel channel, Caller caller) {
         if (admission.closed()) {
             return null;
         }
@@ -121,8 +121,8 @@ public final class HttpServer implements PortService {
             channel.close();
             return CompletableFuture.completedFuture(null);
         }
-        channel.closeFuture().addListener(closed -> ticket.giveBack());
-        Visitor visitor = new Visitor(
+        channel.closeFuture().addListener(closed -> ticket.release());
+        HttpPeer visitor = new HttpPeer(
                 caller.client(),
                 caller.encrypted() || caller.balancer() == Balancer.TERMINATES_TLS,
                 isTrusted(caller),
@@ -137,7 +137,9 @@ public final class HttpServer implements PortService {
                                 .setMaxInitialLineLength(settings.limits().line())
                                 .setMaxHeaderSize(settings.limits().head())),
                         new HttpContentCompressor(
-                                COMPRESSED, StandardCompressionOptions.gzip(), StandardCompressionOptions.deflate()),
+                                MIN_COMPRESSED_BYTES,
+                                StandardCompressionOptions.gzip(),
+                                StandardCompressionOptions.deflate()),
                         connection);
         open.add(channel);
         return CompletableFuture.completedFuture(null);
@@ -159,8 +161,8 @@ public final class HttpServer implements PortService {
         return settings.limits();
     }
 
-    ContentRoom room() {
-        return room;
+    BodyMemoryBudget bodyBudget() {
+        return bodyBudget;
     }
 
     HttpRoute route(String path) {
@@ -169,17 +171,17 @@ public final class HttpServer implements PortService {
                 return route;
             }
         }
-        return NOWHERE;
+        return NOT_FOUND_ROUTE;
     }
 
     /** Calls the route. An exception from the route is returned as a failed stage. */
-    CompletionStage<HttpAnswer> answer(Incoming incoming, Runnable reserve) {
+    CompletionStage<HttpAnswer> answer(IncomingRequest incoming, Runnable reserve) {
         unanswered.incrementAndGet();
         CompletionStage<HttpAnswer> answer;
         try {
             answer = incoming.route().answer(incoming.takeRequest(reserve));
-        } catch (RuntimeException ours) {
-            answer = CompletableFuture.failedFuture(ours);
+        } catch (RuntimeException failure) {
+            answer = CompletableFuture.failedFuture(failure);
         }
         return answer.whenComplete((given, failed) -> unanswered.decrementAndGet());
     }
@@ -190,12 +192,12 @@ public final class HttpServer implements PortService {
     }
 
     /** Returns the counters for HTTP events. */
-    public Tally<HttpEvent> counters() {
+    public EventCounters<HttpEvent> counters() {
         return counters;
     }
 
     /** Returns the admission counters. */
-    public Tally<Admission.Event> arrivals() {
+    public EventCounters<Admission.Event> arrivals() {
         return arrivals;
     }
 
@@ -206,7 +208,7 @@ public final class HttpServer implements PortService {
 
     /** Returns the bytes that request bodies occupy, beyond the uncounted part of each. */
     public long contents() {
-        return room.taken();
+        return bodyBudget.usedBytes();
     }
 
     /** Stops admitting connections and closes the open ones. */

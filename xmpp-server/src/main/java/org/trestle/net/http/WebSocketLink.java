@@ -12,24 +12,24 @@ import org.trestle.net.buffer.BufferGuard;
  *
  * @param ticket the connection's admission ticket, which the HTTP server releases when the connection closes
  */
-public record WebSocketLink(Channel channel, Admission.Ticket ticket, int mostFrame) {
+public record WebSocketLink(Channel channel, Admission.Ticket ticket, int maxMessageBytes) {
 
-    /** Stops counting the connection as unauthenticated, and raises its message size limit to {@link #mostFrame}. */
-    public void known() {
+    /** Stops counting the connection as unauthenticated, and raises its message size limit to {@link #maxMessageBytes}. */
+    public void authenticated() {
         ticket.authenticated();
         ChannelPipeline pipeline = channel.pipeline();
         if (pipeline.get(WebSocket13FrameDecoder.class) != null) {
             pipeline.replace(
                     WebSocket13FrameDecoder.class,
                     "wsdecoder",
-                    BufferGuard.of(channel).watch(new WebSocket13FrameDecoder(limits(mostFrame))));
-            pipeline.get(WebSocketMessages.class).maxBytes(mostFrame);
+                    BufferGuard.of(channel).watch(new WebSocket13FrameDecoder(limits(maxMessageBytes))));
+            pipeline.get(WebSocketMessages.class).maxBytes(maxMessageBytes);
         }
     }
 
-    static WebSocketDecoderConfig limits(int mostFrame) {
+    static WebSocketDecoderConfig limits(int maxMessageBytes) {
         return WebSocketDecoderConfig.newBuilder()
-                .maxFramePayloadLength(mostFrame)
+                .maxFramePayloadLength(maxMessageBytes)
                 .allowExtensions(false)
                 .build();
     }

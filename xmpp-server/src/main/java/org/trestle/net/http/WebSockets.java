@@ -54,7 +54,7 @@ final class WebSockets {
     static void open(
             ChannelHandlerContext context,
             HttpConnection http,
-            Incoming opening,
+            IncomingRequest opening,
             HttpRoute.WebSocket socket,
             ChannelHandler frames) {
         ChannelPipeline pipeline = context.pipeline();
@@ -66,7 +66,8 @@ final class WebSockets {
         if (pipeline.get(HttpContentCompressor.class) != null) {
             pipeline.remove(HttpContentCompressor.class);
         }
-        new WebSocketServerHandshaker13("", socket.subprotocol(), WebSocketLink.limits(socket.mostOfStrangers()))
+        new WebSocketServerHandshaker13(
+                        "", socket.subprotocol(), WebSocketLink.limits(socket.maxUnauthenticatedBytes()))
                 .handshake(context.channel(), request, null, context.newPromise());
         request.release();
         BufferGuard guard = BufferGuard.of(context.channel());
@@ -74,7 +75,7 @@ final class WebSockets {
         if (decoder != null) {
             guard.watch(decoder);
         }
-        WebSocketMessages messages = new WebSocketMessages(socket.mostOfStrangers());
+        WebSocketMessages messages = new WebSocketMessages(socket.maxUnauthenticatedBytes());
         guard.measure(messages::bufferedBytes);
         pipeline.addLast(messages, frames);
         pipeline.remove(http);

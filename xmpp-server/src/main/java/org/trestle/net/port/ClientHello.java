@@ -18,10 +18,10 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
     static final int HANDSHAKE = 0x16;
 
     /** The maximum size of a ClientHello, in bytes. Browsers need about 2,000. */
-    static final int LONGEST = 16_384;
+    static final int MAX_BYTES = 16_384;
 
     /** Represents a malformed ClientHello. The TLS engine reports the error later. */
-    static final ClientHello BROKEN = new ClientHello(null, List.of());
+    static final ClientHello MALFORMED = new ClientHello(null, List.of());
 
     private static final int RECORD_HEADER = 5;
     private static final int MESSAGE_HEADER = 4;
@@ -32,7 +32,7 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
     private static final int ALPN = 16;
 
     /** The maximum length of a DNS name (RFC 1035 2.3.4). Longer names are ignored. */
-    private static final int LONGEST_NAME = 253;
+    private static final int MAX_NAME_CHARS = 253;
 
     ClientHello {
         protocols = List.copyOf(protocols);
@@ -40,13 +40,13 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
 
     /** Parses the records at the reader index without consuming them. Returns null if more bytes are needed. */
     static @Nullable ClientHello read(ByteBuf bytes) {
-        ByteBuf message = Unpooled.buffer(Math.min(LONGEST, bytes.readableBytes()));
+        ByteBuf message = Unpooled.buffer(Math.min(MAX_BYTES, bytes.readableBytes()));
         int at = bytes.readerIndex();
         int end = bytes.writerIndex();
         while (at + RECORD_HEADER <= end) {
             int length = bytes.getUnsignedShort(at + 3);
             if (bytes.getUnsignedByte(at) != HANDSHAKE || length == 0) {
-                return BROKEN;
+                return MALFORMED;
             }
             int there = Math.min(length, end - at - RECORD_HEADER);
             message.writeBytes(bytes, at + RECORD_HEADER, there);
@@ -55,14 +55,14 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
                 continue;
             }
             if (message.getUnsignedByte(0) != CLIENT_HELLO) {
-                return BROKEN;
+                return MALFORMED;
             }
             int size = message.getUnsignedMedium(1);
             if (size <= message.readableBytes() - MESSAGE_HEADER) {
                 return of(message.slice(MESSAGE_HEADER, size));
             }
         }
-        return bytes.readableBytes() < LONGEST ? null : BROKEN;
+        return bytes.readableBytes() < MAX_BYTES ? null : MALFORMED;
     }
 
     private static ClientHello of(ByteBuf hello) {
@@ -85,7 +85,7 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
             }
             return new ClientHello(name, protocols);
         } catch (IndexOutOfBoundsException cutShort) {
-            return BROKEN;
+            return MALFORMED;
         }
     }
 
@@ -95,7 +95,7 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
             int type = names.readUnsignedByte();
             String name = names.readSlice(names.readUnsignedShort()).toString(StandardCharsets.US_ASCII);
             if (type == HOST_NAME) {
-                return name.length() > LONGEST_NAME ? null : name;
+                return name.length() > MAX_NAME_CHARS ? null : name;
             }
         }
         return null;

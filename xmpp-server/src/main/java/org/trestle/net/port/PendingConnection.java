@@ -15,7 +15,7 @@ import org.trestle.net.port.PortCounters.End;
 /** A connection whose protocol has not been detected yet. It counts against the port's limits and has a timeout. */
 final class PendingConnection {
     private final Channel channel;
-    private final SharedPort.Parts parts;
+    private final SharedPort.State parts;
     private final Future<?> deadline;
     private Admission.Ticket ticket;
     private InetSocketAddress peer;
@@ -25,7 +25,7 @@ final class PendingConnection {
 
     private PendingConnection(
             Channel channel,
-            SharedPort.Parts parts,
+            SharedPort.State parts,
             Admission.Ticket ticket,
             InetSocketAddress peer,
             InetSocketAddress server) {
@@ -40,7 +40,7 @@ final class PendingConnection {
     }
 
     /** Admits a connection. Closes it and returns null if a limit is reached or the peer has already disconnected. */
-    static @Nullable PendingConnection of(Channel channel, SharedPort.Parts parts) {
+    static @Nullable PendingConnection of(Channel channel, SharedPort.State parts) {
         if (!(channel.remoteAddress() instanceof InetSocketAddress peer)
                 || !(channel.localAddress() instanceof InetSocketAddress server)) {
             channel.close();
@@ -54,7 +54,7 @@ final class PendingConnection {
         return new PendingConnection(channel, parts, ticket, peer, server);
     }
 
-    SharedPort.Parts parts() {
+    SharedPort.State parts() {
         return parts;
     }
 
@@ -80,8 +80,8 @@ final class PendingConnection {
      * Admits the connection again under the addresses from its PROXY header. Closes it and returns false if a limit is
      * reached.
      */
-    boolean isOf(InetSocketAddress client, InetSocketAddress destination) {
-        ticket.giveBack();
+    boolean readmitAs(InetSocketAddress client, InetSocketAddress destination) {
+        ticket.release();
         Admission.Ticket now = parts.admission().admit(client, channel::close);
         if (now == null) {
             channel.close();
@@ -103,16 +103,16 @@ final class PendingConnection {
 
     /** Closes the connection and counts the reason. Only the first reason is counted. */
     void end(End why) {
-        end(why.word(), Unpooled.EMPTY_BUFFER);
+        end(why.tag(), Unpooled.EMPTY_BUFFER);
     }
 
     /** Sends these final bytes and closes the connection. */
-    void end(String why, ByteBuf words) {
+    void end(String why, ByteBuf finalBytes) {
         if (!ended) {
             ended = true;
             parts.counters().count(why);
-            if (words.isReadable()) {
-                channel.writeAndFlush(words);
+            if (finalBytes.isReadable()) {
+                channel.writeAndFlush(finalBytes);
             }
             channel.close();
         }
@@ -121,6 +121,6 @@ final class PendingConnection {
     /** Stops tracking the connection, because a service has taken it over or it has closed. */
     void decided() {
         deadline.cancel(false);
-        ticket.giveBack();
+        ticket.release();
     }
 }

@@ -30,7 +30,7 @@ public final class PortCounters {
         /** An internal error occurred. */
         INTERNAL_ERROR;
 
-        String word() {
+        String tag() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
@@ -40,31 +40,31 @@ public final class PortCounters {
     PortCounters(List<PortService> services) {
         for (PortService service : services) {
             counts.put(service.name(), new LongAdder());
-            counts.put(service.missing(), new LongAdder());
+            counts.put(service.unavailableTag(), new LongAdder());
         }
         for (End end : End.values()) {
-            counts.put(end.word(), new LongAdder());
+            counts.put(end.tag(), new LongAdder());
         }
     }
 
-    void count(String word) {
-        adder(word).increment();
+    void count(String tag) {
+        adder(tag).increment();
     }
 
     /** Returns the names of all outcomes. */
-    public Set<String> words() {
+    public Set<String> tags() {
         return Set.copyOf(counts.keySet());
     }
 
     /** Returns the count since the port was opened. */
-    public long total(String word) {
-        return adder(word).sum();
+    public long total(String tag) {
+        return adder(tag).sum();
     }
 
-    private LongAdder adder(String word) {
-        LongAdder adder = counts.get(word);
+    private LongAdder adder(String tag) {
+        LongAdder adder = counts.get(tag);
         if (adder == null) {
-            throw new IllegalStateException("no counter for " + word);
+            throw new IllegalStateException("no counter for " + tag);
         }
         return adder;
     }

@@ -35,7 +35,7 @@ public interface PortService {
     String name();
 
     /** Returns the metric tag for the connections that arrive while this service is not running. */
-    String missing();
+    String unavailableTag();
 
     /** Returns the service's ALPN protocols (RFC 7301 3.1). */
     List<String> protocols();
@@ -64,14 +64,14 @@ public interface PortService {
      * @param serverName the SNI name (RFC 6066 3), or null
      * @param address the address that the client connected to
      */
-    boolean isMeant(@Nullable String serverName, String address);
+    boolean matchesWithoutAlpn(@Nullable String serverName, String address);
 
     /**
      * Whether these first plaintext or decrypted bytes belong to this service's protocol. Returns null if more bytes
      * are needed.
      */
     @Nullable
-    Boolean begins(ByteBuf bytes);
+    Boolean recognizes(ByteBuf bytes);
 
     /**
      * Appends the service's handlers to the pipeline, or closes the connection if a limit is reached. Reading is
@@ -80,5 +80,5 @@ public interface PortService {
      * @return a stage that completes when the handlers are installed, or null if the service is not running
      */
     @Nullable
-    CompletionStage<Void> take(Channel channel, Caller caller);
+    CompletionStage<Void> takeOver(Channel channel, Caller caller);
 }

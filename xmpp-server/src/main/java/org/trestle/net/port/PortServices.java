@@ -21,7 +21,7 @@ record PortServices(List<PortService> all) {
     PortService choose(ClientHello hello, String address) {
         PortService last = null;
         for (String protocol : hello.protocols()) {
-            PortService service = speaking(protocol);
+            PortService service = forProtocol(protocol);
             if (service != null && !service.yields()) {
                 return service;
             }
@@ -34,14 +34,14 @@ record PortServices(List<PortService> all) {
             return null;
         }
         return all.stream()
-                .filter(service -> service.isMeant(hello.serverName(), address))
+                .filter(service -> service.matchesWithoutAlpn(hello.serverName(), address))
                 .findFirst()
                 .orElse(all.get(0));
     }
 
     /** Returns the service for an ALPN protocol, or null if the protocol is unknown or none was negotiated. */
     @Nullable
-    PortService speaking(@Nullable String protocol) {
+    PortService forProtocol(@Nullable String protocol) {
         for (PortService service : all) {
             if (protocol != null && service.protocols().contains(protocol)) {
                 return service;
@@ -52,9 +52,9 @@ record PortServices(List<PortService> all) {
 
     /** Returns the service that recognizes these first bytes, or null if none does yet. See {@link #undecided}. */
     @Nullable
-    PortService beginning(ByteBuf bytes) {
+    PortService forFirstBytes(ByteBuf bytes) {
         for (PortService service : all) {
-            if (Boolean.TRUE.equals(service.begins(bytes))) {
+            if (Boolean.TRUE.equals(service.recognizes(bytes))) {
                 return service;
             }
         }
@@ -63,6 +63,6 @@ record PortServices(List<PortService> all) {
 
     /** Whether any service needs more bytes to decide. */
     boolean undecided(ByteBuf bytes) {
-        return !bytes.isReadable() || all.stream().anyMatch(service -> service.begins(bytes) == null);
+        return !bytes.isReadable() || all.stream().anyMatch(service -> service.recognizes(bytes) == null);
     }
 }

@@ -74,9 +74,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         PortServices services = connection.parts().services();
-        PortService service = in.isReadable() ? services.beginning(in) : null;
+        PortService service = in.isReadable() ? services.forFirstBytes(in) : null;
         if (service != null) {
-            hand(ctx, service);
+            handOver(ctx, service);
         } else if (!services.undecided(in)) {
             end(End.UNKNOWN);
         }
@@ -88,12 +88,12 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (read == null) {
             return false;
         }
-        if (read.isWrong() && header == Header.DUE) {
+        if (read.isInvalid() && header == Header.DUE) {
             end(End.PROXY_REFUSED);
             return false;
         }
         header = Header.NONE;
-        if (read.isWrong()) {
+        if (read.isInvalid()) {
             return true;
         }
         in.skipBytes(read.length());
@@ -106,7 +106,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         InetSocketAddress client =
                 source == null ? ReportedAddress.UNKNOWN : ReportedAddress.of(address(source), connection.peer());
         if (read.relayed()
-                && !connection.isOf(client, destination == null ? connection.server() : address(destination))) {
+                && !connection.readmitAs(client, destination == null ? connection.server() : address(destination))) {
             phase = Phase.OVER;
         }
         return phase == Phase.LISTENING;
@@ -121,12 +121,12 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (hello == null) {
             return;
         }
-        SharedPort.Parts parts = connection.parts();
+        SharedPort.State parts = connection.parts();
         PortService service =
                 parts.services().choose(hello, connection.server().getAddress().getHostAddress());
         if (service == null) {
             phase = Phase.OVER;
-            connection.end(End.NO_PROTOCOL.word(), Unpooled.wrappedBuffer(NO_APPLICATION_PROTOCOL));
+            connection.end(End.NO_PROTOCOL.tag(), Unpooled.wrappedBuffer(NO_APPLICATION_PROTOCOL));
             return;
         }
         phase = Phase.HANDING_OVER;
@@ -136,7 +136,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
                 .thenAccept(granted -> {
                     if (!granted) {
                         phase = Phase.OVER;
-                        connection.end(End.OVERLOADED.word(), TlsRefusal.alert());
+                        connection.end(End.OVERLOADED.tag(), TlsRefusal.alert());
                     } else if (ctx.channel().isActive()) {
                         ctx.channel().config().setAutoRead(true);
                         startTls(ctx, service);
@@ -149,7 +149,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     private void startTls(ChannelHandlerContext ctx, PortService service) {
-        SharedPort.Parts parts = connection.parts();
+        SharedPort.State parts = connection.parts();
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         BufferGuard guard = BufferGuard.of(ctx.channel());
@@ -172,26 +172,26 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private void negotiated(ChannelHandlerContext ctx) {
         SslHandler tls = ctx.pipeline().get(SslHandler.class);
-        PortService service = connection.parts().services().speaking(tls == null ? null : tls.applicationProtocol());
+        PortService service = connection.parts().services().forProtocol(tls == null ? null : tls.applicationProtocol());
         if (service != null) {
-            hand(ctx, service);
+            handOver(ctx, service);
         }
     }
 
     /** Reading is suspended until the service is ready, so little input is buffered here. */
-    private void hand(ChannelHandlerContext ctx, PortService service) {
+    private void handOver(ChannelHandlerContext ctx, PortService service) {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
         channel.config().setAutoRead(false);
         if (service.limitsItsBuffers() && channel.pipeline().get(BufferGuard.class) != null) {
             channel.pipeline().remove(BufferGuard.class);
         }
-        CompletionStage<Void> taken = service.take(
+        CompletionStage<Void> taken = service.takeOver(
                 channel,
                 new PortService.Caller(encrypted, connection.peer(), connection.server(), connection.balancer()));
         if (taken == null) {
             phase = Phase.OVER;
-            connection.end(service.missing(), Unpooled.EMPTY_BUFFER);
+            connection.end(service.unavailableTag(), Unpooled.EMPTY_BUFFER);
             return;
         }
         connection.parts().counters().count(service.name());
@@ -238,8 +238,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         // The superclass wraps exceptions in DecoderException, so an internal error must be distinguished from invalid
         // input.
-        boolean ours = cause.getCause() instanceof RuntimeException || cause.getCause() instanceof Error;
-        if (cause instanceof IOException || (cause instanceof DecoderException && !ours)) {
+        boolean internal = cause.getCause() instanceof RuntimeException || cause.getCause() instanceof Error;
+        if (cause instanceof IOException || (cause instanceof DecoderException && !internal)) {
             LOG.debug("connection lost: peer={} why={}", connection.peer(), why(cause));
             ctx.close();
         } else {

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
-import org.trestle.net.Tally;
+import org.trestle.net.EventCounters;
 import org.trestle.net.Transports;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.BufferGuard;
@@ -26,7 +26,7 @@ import org.trestle.net.buffer.BufferGuard;
 /** A listening socket that several services share. Thread-safe. */
 public final class SharedPort {
     private final Channel socket;
-    private final Parts parts;
+    private final State parts;
     private final ChannelGroup undecided;
 
     /**
@@ -55,15 +55,15 @@ public final class SharedPort {
     }
 
     /** The state that all connections of the port share. */
-    record Parts(
+    record State(
             PortServices services,
             Proxies proxies,
             SharedLimits limits,
             Admission admission,
-            Tally<Admission.Event> arrivals,
+            EventCounters<Admission.Event> arrivals,
             PortCounters counters) {}
 
-    private SharedPort(Channel socket, Parts parts, ChannelGroup undecided) {
+    private SharedPort(Channel socket, State parts, ChannelGroup undecided) {
         this.socket = socket;
         this.parts = parts;
         this.undecided = undecided;
@@ -77,9 +77,9 @@ public final class SharedPort {
      * @return a stage that fails with a descriptive {@link IOException} if binding fails
      */
     public static CompletionStage<SharedPort> open(EventLoopGroup group, InetSocketAddress address, Settings settings) {
-        Tally<Admission.Event> arrivals = new Tally<>(Admission.Event.class);
+        EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
         SharedLimits limits = settings.limits();
-        Parts parts = new Parts(
+        State parts = new State(
                 new PortServices(settings.services()),
                 settings.proxies(),
                 limits,
@@ -115,11 +115,11 @@ public final class SharedPort {
 
     /** Admits connections and starts protocol detection. */
     private static final class Initializer extends ChannelInitializer<Channel> {
-        private final Parts parts;
+        private final State parts;
         private final ChannelGroup open;
         private final BufferBudgets buffers;
 
-        Initializer(Parts parts, ChannelGroup open, BufferBudgets buffers) {
+        Initializer(State parts, ChannelGroup open, BufferBudgets buffers) {
             this.buffers = buffers;
             this.parts = parts;
             this.open = open;
@@ -165,7 +165,7 @@ public final class SharedPort {
     }
 
     /** Returns the counters for accepted, refused and displaced connections. */
-    public Tally<Admission.Event> arrivals() {
+    public EventCounters<Admission.Event> arrivals() {
         return parts.arrivals();
     }
 

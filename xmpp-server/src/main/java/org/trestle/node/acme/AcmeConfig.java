@@ -14,12 +14,13 @@ import org.trestle.node.config.Options;
  * @param contacts the account's contact addresses, as {@code mailto:} URLs
  * @param names the names to certify; if empty, the XMPP domains and the nodes' host names
  */
-public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, List<String> names, Way way) {
+public record AcmeConfig(
+        boolean enabled, URI directory, List<String> contacts, List<String> names, ChallengeType challengeType) {
     private static final String ACME = "trestle.acme.";
     private static final Pattern MAIL = Pattern.compile("[^\\s@,?]+@[^\\s@,?]+");
 
     /** The challenge type with which the CA validates a name. */
-    public enum Way {
+    public enum ChallengeType {
         /** TLS-ALPN-01 if there is a shared port, otherwise HTTP-01. */
         AUTO,
         /** RFC 8555 8.3. */
@@ -37,7 +38,7 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
         boolean enabled = options.flag(ACME + "enabled");
         boolean agreed = options.flag(ACME + "terms-agreed");
         if (enabled && !agreed) {
-            throw options.wrong(
+            throw options.invalid(
                     ACME + "terms-agreed",
                     "true when trestle.acme.enabled is true, because the certificate authority requires "
                             + "agreement to its terms of service");
@@ -54,7 +55,7 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
                         "a list of host names, such as [\"example.com\", \"xmpp1.example.com\"]; wildcards "
                                 + "(\"*.example.com\") are not supported",
                         AcmeConfig::name),
-                options.choice(ACME + "challenge", Way.class));
+                options.choice(ACME + "challenge", ChallengeType.class));
     }
 
     private static URI directory(Options options) throws ConfigurationException {
@@ -66,7 +67,7 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
         } catch (IllegalArgumentException noUrl) {
             // The error is reported below.
         }
-        throw options.wrong(
+        throw options.invalid(
                 ACME + "directory", "the URL of an ACME directory, such as https://ca.example.com/directory");
     }
 
@@ -78,7 +79,7 @@ public record AcmeConfig(boolean enabled, URI directory, List<String> contacts, 
     }
 
     private static String name(String text) {
-        if (HostName.complaint(text) != null) {
+        if (HostName.problem(text) != null) {
             throw new IllegalArgumentException("invalid host name");
         }
         return text;

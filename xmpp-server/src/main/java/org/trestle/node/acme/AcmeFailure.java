@@ -11,29 +11,29 @@ import org.shredzone.acme4j.exception.AcmeNetworkException;
 import org.shredzone.acme4j.exception.AcmeRateLimitedException;
 import org.shredzone.acme4j.exception.AcmeServerException;
 import org.shredzone.acme4j.exception.AcmeUserActionRequiredException;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /** A failed certificate order. The message includes the CA's own explanation, if there is one. */
 final class AcmeFailure extends Exception {
     private static final long serialVersionUID = 1L;
-    private static final int LONGEST = 1000;
+    private static final int MAX_MESSAGE_CHARS = 1000;
 
-    private final String cure;
+    private final String remedy;
     private final transient @Nullable Instant notBefore;
 
-    AcmeFailure(String message, String cure) {
-        this(message, cure, null, null);
+    AcmeFailure(String message, String remedy) {
+        this(message, remedy, null, null);
     }
 
-    private AcmeFailure(String message, String cure, @Nullable Instant notBefore, @Nullable Throwable cause) {
-        super(message.length() > LONGEST ? message.substring(0, LONGEST) : message, cause);
-        this.cure = cure;
+    private AcmeFailure(String message, String remedy, @Nullable Instant notBefore, @Nullable Throwable cause) {
+        super(message.length() > MAX_MESSAGE_CHARS ? message.substring(0, MAX_MESSAGE_CHARS) : message, cause);
+        this.remedy = remedy;
         this.notBefore = notBefore;
     }
 
     /** Returns what the operator should do. */
-    String cure() {
-        return cure;
+    String remedy() {
+        return remedy;
     }
 
     /** Returns the earliest time at which the CA accepts another order, or null if it did not specify one. */
@@ -47,7 +47,7 @@ final class AcmeFailure extends Exception {
             Instant notBefore = failed instanceof AcmeRateLimitedException limited
                     ? limited.getRetryAfter().orElse(null)
                     : null;
-            return new AcmeFailure(words(refused.getProblem()), cure(refused), notBefore, failed);
+            return new AcmeFailure(describe(refused.getProblem()), remedy(refused), notBefore, failed);
         }
         if (failed instanceof AcmeNetworkException) {
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();
@@ -67,25 +67,26 @@ final class AcmeFailure extends Exception {
     }
 
     /** Returns whether the CA reports that the account no longer exists. */
-    static boolean isOfLostAccount(AcmeServerException refused) {
+    static boolean isUnknownAccount(AcmeServerException refused) {
         return kind(refused.getProblem()).equals("accountDoesNotExist");
     }
 
-    private static String cure(AcmeServerException refused) {
+    private static String remedy(AcmeServerException refused) {
         if (refused instanceof AcmeUserActionRequiredException terms) {
             return "the terms of service have changed; read and accept them at " + terms.getInstance();
         }
-        return cure(kind(refused.getProblem()));
+        return remedy(kind(refused.getProblem()));
     }
 
     /** Returns the failure for a name whose challenge was not validated. */
-    static AcmeFailure of(String name, String way, @Nullable Problem problem) {
+    static AcmeFailure of(String name, String challengeType, @Nullable Problem problem) {
         return problem == null
-                ? new AcmeFailure("the certificate authority could not validate " + name + " (" + way + ")", cure(""))
-                : new AcmeFailure(name + " (" + way + "): " + words(problem), cure(kind(problem)));
+                ? new AcmeFailure(
+                        "the certificate authority could not validate " + name + " (" + challengeType + ")", remedy(""))
+                : new AcmeFailure(name + " (" + challengeType + "): " + describe(problem), remedy(kind(problem)));
     }
 
-    private static String cure(String kind) {
+    private static String remedy(String kind) {
         return switch (kind) {
             case "rateLimited" ->
                 "no action is needed; the order is retried when the certificate authority's rate " + "limit allows it";
@@ -109,9 +110,9 @@ final class AcmeFailure extends Exception {
     }
 
     /** Returns the detail of the problem and of its subproblems, which concern individual names. */
-    private static String words(Problem problem) {
+    private static String describe(Problem problem) {
         List<Problem> parts = problem.getSubProblems();
-        return Printable.of(Stream.concat(Stream.of(problem), parts.stream())
+        return TerminalEscaper.of(Stream.concat(Stream.of(problem), parts.stream())
                 .map(part -> part.getDetail().or(part::getTitle).orElse(kind(part)))
                 .distinct()
                 .collect(Collectors.joining("; ")));

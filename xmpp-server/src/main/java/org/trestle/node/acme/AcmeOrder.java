@@ -26,21 +26,21 @@ import org.shredzone.acme4j.exception.AcmeServerException;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.Await;
+import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
-import org.trestle.node.pki.Preflight;
 import org.trestle.node.shell.ConsoleException;
 
-/** Obtains one certificate from a CA. It blocks for at most {@link #LONGEST}. */
+/** Obtains one certificate from a CA. It blocks for at most {@link #ORDER_TIMEOUT}. */
 final class AcmeOrder {
     /** The time allowed for a whole order. */
-    static final Duration LONGEST = Duration.ofMinutes(10);
+    static final Duration ORDER_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration ANSWER = Duration.ofSeconds(30);
-    private static final Duration STEP = Duration.ofMinutes(3);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(3);
 
     private final Parts parts;
     private final SecureRandom random = new SecureRandom();
@@ -53,9 +53,9 @@ final class AcmeOrder {
     record Parts(
             AcmeConfig config,
             Cluster cluster,
-            AcmeRows rows,
-            Challenges challenges,
-            Preflight preflight,
+            AcmeStore rows,
+            AcmeChallengeStore challenges,
+            CertificateValidator preflight,
             boolean shared,
             Supplier<Instant> clock) {}
 
@@ -68,7 +68,7 @@ final class AcmeOrder {
         String directory = parts.config().directory().toString();
         try {
             if (!issue(names, directory)) {
-                Await.done(parts.rows().forgetAccount(), Await.CHANGE);
+                Await.done(parts.rows().deleteAccount(), Await.CHANGE_TIMEOUT);
                 issue(names, directory);
             }
         } catch (AcmeException failed) {
@@ -84,32 +84,32 @@ final class AcmeOrder {
                     IOException {
         boolean known = parts.rows().account(directory) != null;
         Session session = new Session(parts.config().directory());
-        session.networkSettings().setTimeout(ANSWER);
+        session.networkSettings().setTimeout(REQUEST_TIMEOUT);
         Order order;
         try {
             order = login(session, directory).newOrder().domains(names).create();
         } catch (AcmeServerException refused) {
-            if (known && AcmeFailure.isOfLostAccount(refused)) {
+            if (known && AcmeFailure.isUnknownAccount(refused)) {
                 return false;
             }
             throw refused;
         }
-        prove(order);
+        completeChallenges(order);
         KeyPair key = Certificates.generate(random);
-        order.waitUntilReady(STEP);
+        order.waitUntilReady(STEP_TIMEOUT);
         order.execute(key);
-        if (order.waitForCompletion(STEP) != Status.VALID) {
+        if (order.waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
             throw AcmeFailure.of(
                     String.join(", ", names), "order", order.getError().orElse(null));
         }
-        take(key, order.getCertificate().getCertificateChain().toArray(), names.get(0));
+        validateAndStore(key, order.getCertificate().getCertificateChain().toArray(), names.get(0));
         return true;
     }
 
     /** Logs in to the cluster's account at this CA, creating the account if necessary. */
     private Login login(Session session, String directory)
             throws AcmeException, GeneralSecurityException, IOException, ConsoleException {
-        AcmeRows.Account known = parts.rows().account(directory);
+        AcmeStore.Account known = parts.rows().account(directory);
         if (known != null) {
             return session.login(URI.create(known.location()).toURL(), known.key());
         }
@@ -118,35 +118,37 @@ final class AcmeOrder {
         parts.config().contacts().forEach(builder::addContact);
         Account made = builder.create(session);
         URL location = made.getLocation();
-        Await.done(parts.rows().account(new AcmeRows.Account(directory, location.toString(), key)), Await.CHANGE);
+        Await.done(
+                parts.rows().account(new AcmeStore.Account(directory, location.toString(), key)), Await.CHANGE_TIMEOUT);
         return session.login(location, key);
     }
 
     /** Completes the challenge for each name. The challenges are replicated first, so the CA may contact any node. */
-    private void prove(Order order) throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
+    private void completeChallenges(Order order)
+            throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
         List<Authorization> open = new ArrayList<>();
         List<TokenChallenge> offered = new ArrayList<>();
-        List<Challenges.Challenge> known = new ArrayList<>();
-        Instant end = parts.clock().get().plus(LONGEST);
+        List<AcmeChallengeStore.Challenge> known = new ArrayList<>();
+        Instant end = parts.clock().get().plus(ORDER_TIMEOUT);
         for (Authorization authorization : order.getAuthorizations()) {
             if (authorization.getStatus() != Status.VALID) {
                 String name = authorization.getIdentifier().getDomain();
                 TokenChallenge challenge = choose(authorization, name);
                 open.add(authorization);
                 offered.add(challenge);
-                known.add(new Challenges.Challenge(token(challenge), name, challenge.getAuthorization(), end));
+                known.add(new AcmeChallengeStore.Challenge(token(challenge), name, challenge.getAuthorization(), end));
             }
         }
         if (open.isEmpty()) {
             return;
         }
-        Await.everywhere(parts.cluster(), parts.challenges().replace(known));
+        Await.appliedEverywhere(parts.cluster(), parts.challenges().replace(known));
         try {
             for (TokenChallenge challenge : offered) {
                 challenge.trigger();
             }
             for (int i = 0; i < open.size(); i++) {
-                if (open.get(i).waitForCompletion(STEP) != Status.VALID) {
+                if (open.get(i).waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
                     TokenChallenge asked = offered.get(i);
                     asked.fetch();
                     throw AcmeFailure.of(
@@ -156,7 +158,7 @@ final class AcmeOrder {
                 }
             }
         } finally {
-            Await.done(parts.challenges().replace(List.of()), Await.CHANGE);
+            Await.done(parts.challenges().replace(List.of()), Await.CHANGE_TIMEOUT);
         }
     }
 
@@ -169,8 +171,8 @@ final class AcmeOrder {
     }
 
     private TokenChallenge choose(Authorization authorization, String name) throws AcmeFailure {
-        boolean byTls = parts.config().way() == AcmeConfig.Way.TLS_ALPN_01
-                || (parts.config().way() == AcmeConfig.Way.AUTO && parts.shared());
+        boolean byTls = parts.config().challengeType() == AcmeConfig.ChallengeType.TLS_ALPN_01
+                || (parts.config().challengeType() == AcmeConfig.ChallengeType.AUTO && parts.shared());
         Class<? extends TokenChallenge> wanted = byTls ? TlsAlpn01Challenge.class : Http01Challenge.class;
         return authorization
                 .findChallenge(wanted)
@@ -181,7 +183,7 @@ final class AcmeOrder {
     }
 
     /** Validates the issued certificate like any installed one, and then stores it. */
-    private void take(KeyPair key, Object[] chain, String domain) throws AcmeFailure, ConsoleException {
+    private void validateAndStore(KeyPair key, Object[] chain, String domain) throws AcmeFailure, ConsoleException {
         byte[] keyPem = PemText.write(key.getPrivate());
         byte[] chainPem = PemText.write(chain);
         Instant now = parts.clock().get();
@@ -199,6 +201,6 @@ final class AcmeOrder {
                     "the issued certificate cannot be used: " + unusable.getMessage(),
                     "contact the certificate authority, or choose another one with trestle.acme.directory");
         }
-        Await.everywhere(parts.cluster(), parts.rows().issued(keyPem, chainPem));
+        Await.appliedEverywhere(parts.cluster(), parts.rows().storeCertificate(keyPem, chainPem));
     }
 }

@@ -7,10 +7,10 @@ package org.trestle.node.alarms;
  * @param type one of the constants below; a released type never changes
  * @param about the affected item, such as the name of a node; empty if the type can occur only once
  * @param reason the {@code failureReason} of the {@code /api/v1} API
- * @param words describes the condition for an operator
- * @param cure tells the operator what to do
+ * @param description describes the condition for an operator
+ * @param remedy tells the operator what to do
  */
-public record Alarm(String type, String about, String reason, String words, String cure) {
+public record Alarm(String type, String about, String reason, String description, String remedy) {
     /** The node cannot reach a majority of its cluster, so it refuses clients and call bridges. */
     public static final String QUORUM_LOST = "xmppClusterQuorumLost";
 

@@ -10,23 +10,23 @@ import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Directory;
-import org.trestle.node.people.Cause;
-import org.trestle.node.people.Settled;
-import org.trestle.turn.journal.Printable;
-import org.trestle.turn.journal.RefusalBook;
-import org.trestle.turn.journal.RefusalLine;
+import org.trestle.node.sessions.LoginRefusalCause;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
-public final class BridgeAlarms implements Alarms.Source {
-    private static final Duration LATELY = Duration.ofMinutes(10);
+public final class BridgeAlarms implements AlarmTracker.Source {
+    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     private final CallBridges callBridges;
     private final Supplier<List<String>> domains;
     private final Directory directory;
-    private final Supplier<List<RefusalLine<Cause>>> refusals;
+    private final Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals;
     private final Supplier<Instant> clock;
-    private final Settled settled;
-    private final StrangeBridges strangers = new StrangeBridges();
+    private final ResolvedRefusalTracker settled;
+    private final UnknownBridgeAlarms unknownBridges = new UnknownBridgeAlarms();
 
     /**
      * @param domains the domains under which call bridges may connect
@@ -36,8 +36,8 @@ public final class BridgeAlarms implements Alarms.Source {
             CallBridges callBridges,
             Supplier<List<String>> domains,
             Directory directory,
-            Supplier<List<RefusalLine<Cause>>> refusals,
-            Settled settled,
+            Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals,
+            ResolvedRefusalTracker settled,
             Supplier<Instant> clock) {
         this.callBridges = callBridges;
         this.domains = domains;
@@ -49,11 +49,11 @@ public final class BridgeAlarms implements Alarms.Source {
 
     @Override
     public List<Alarm> now() {
-        Instant since = clock.get().minus(LATELY);
-        List<RefusalLine<Cause>> lately = refusals.get().stream()
+        Instant since = clock.get().minus(REFUSAL_WINDOW);
+        List<RefusalSummary<LoginRefusalCause>> recent = refusals.get().stream()
                 .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
                 .toList();
-        if (lately.isEmpty()) {
+        if (recent.isEmpty()) {
             return List.of();
         }
         List<Alarm> alarms = new ArrayList<>();
@@ -61,26 +61,26 @@ public final class BridgeAlarms implements Alarms.Source {
         for (CallBridge bridge : callBridges.list()) {
             for (String domain : domains.get()) {
                 String jid = bridge.name() + "." + domain;
-                String shown = Printable.quoted(jid, RefusalBook.NAME_SHOWN);
+                String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
                 known.add(shown);
                 if (directory.attachments(jid).isEmpty()) {
-                    lately.stream()
+                    recent.stream()
                             .filter(line -> shown.equals(line.username())
-                                    && !StrangeBridges.isStrange(line)
-                                    && settled.isOpen(line.last(), bridge.name(), jid))
+                                    && !UnknownBridgeAlarms.isUnknownBridge(line)
+                                    && settled.isUnresolved(line.last(), bridge.name(), jid))
                             .findFirst()
                             .ifPresent(line -> alarms.add(alarm(jid, line)));
                 }
             }
         }
-        List<RefusalLine<Cause>> strange = lately.stream()
-                .filter(line -> !known.contains(String.valueOf(line.username())) && settled.isOpen(line.last()))
+        List<RefusalSummary<LoginRefusalCause>> unknown = recent.stream()
+                .filter(line -> !known.contains(String.valueOf(line.username())) && settled.isUnresolved(line.last()))
                 .toList();
-        alarms.addAll(strangers.alarms(strange, since));
+        alarms.addAll(unknownBridges.alarms(unknown, since));
         return alarms;
     }
 
-    private static Alarm alarm(String jid, RefusalLine<Cause> line) {
+    private static Alarm alarm(String jid, RefusalSummary<LoginRefusalCause> line) {
         return new Alarm(
                 Alarm.BRIDGE_REFUSED,
                 jid,

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
-import org.trestle.cluster.api.StateUse;
+import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
@@ -17,7 +17,7 @@ import org.trestle.cluster.budget.Resource;
  * Raises an alarm for each {@link Budget} that is nearly full or has recently refused a consumer. Refusals count by
  * themselves because untrusted consumers are refused long before the budget is full.
  */
-public final class BudgetAlarms implements Alarms.Source {
+public final class BudgetAlarms implements AlarmTracker.Source {
     private static final int ALARM_PERCENT = 80;
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(1);
 
@@ -78,6 +78,6 @@ public final class BudgetAlarms implements Alarms.Source {
     }
 
     private static String amount(Resource resource, long amount) {
-        return resource.unit() == Resource.Unit.BYTES ? StateUse.mebibytes(amount) : Long.toString(amount);
+        return resource.unit() == Resource.Unit.BYTES ? StateUsage.mebibytes(amount) : Long.toString(amount);
     }
 }

@@ -2,14 +2,14 @@ package org.trestle.node.alarms;
 
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.node.pki.Concern;
+import org.trestle.node.pki.CertificateProblem;
 
 /** Raises alarms for certificates that expire soon, that clients will reject, or that could not be renewed. */
-public final class CertificateAlarms implements Alarms.Source {
-    private final List<Supplier<List<Concern>>> all;
+public final class CertificateAlarms implements AlarmTracker.Source {
+    private final List<Supplier<List<CertificateProblem>>> all;
 
     /** @param all supplies the certificate problems of each service that presents a certificate */
-    public CertificateAlarms(List<Supplier<List<Concern>>> all) {
+    public CertificateAlarms(List<Supplier<List<CertificateProblem>>> all) {
         this.all = List.copyOf(all);
     }
 
@@ -17,11 +17,11 @@ public final class CertificateAlarms implements Alarms.Source {
     public List<Alarm> now() {
         return all.stream()
                 .flatMap(concerns -> concerns.get().stream())
-                .map(each -> new Alarm(type(each.kind()), each.about(), "error", each.words(), each.cure()))
+                .map(each -> new Alarm(type(each.kind()), each.about(), "error", each.message(), each.remedy()))
                 .toList();
     }
 
-    private static String type(Concern.Kind kind) {
+    private static String type(CertificateProblem.Kind kind) {
         return switch (kind) {
             case ENDING -> Alarm.CERTIFICATE_ENDING;
             case REFUSED -> Alarm.CERTIFICATE_REFUSED;

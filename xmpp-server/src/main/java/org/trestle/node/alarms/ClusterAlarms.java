@@ -10,7 +10,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.Role;
 
 /** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
-public final class ClusterAlarms implements Alarms.Source {
+public final class ClusterAlarms implements AlarmTracker.Source {
     private final Cluster cluster;
 
     public ClusterAlarms(Cluster cluster) {
@@ -42,12 +42,12 @@ public final class ClusterAlarms implements Alarms.Source {
                         "start it; if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""));
             }
         }
-        doubles(status, alarms);
+        addDuplicateMembers(status, alarms);
         return alarms;
     }
 
     /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */
-    private static void doubles(ClusterStatus status, List<Alarm> alarms) {
+    private static void addDuplicateMembers(ClusterStatus status, List<Alarm> alarms) {
         Map<NodeAddress, ClusterStatus.Peer> byAddress = new HashMap<>();
         for (ClusterStatus.Peer peer : status.peers()) {
             ClusterStatus.Peer other = byAddress.putIfAbsent(peer.cluster(), peer);

@@ -9,54 +9,59 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.trestle.turn.journal.RefusalLine;
-import org.trestle.turn.journal.RelayJournal;
-import org.trestle.turn.relay.Refusal;
+import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.RelayRefusal;
 
 /**
  * Raises an alarm when this node's relay has recently refused credentials that appear to come from a legitimate client.
  */
-public final class RelayAlarms implements Alarms.Source {
-    private static final Duration LATELY = Duration.ofMinutes(10);
+public final class RelayAlarms implements AlarmTracker.Source {
+    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     /**
      * These causes indicate a misconfiguration. An attacker who guesses knows no user or key, and is refused for
      * another cause.
      */
-    private static final Set<Refusal> IN_GOOD_FAITH = EnumSet.of(
-            Refusal.WRONG_PASSWORD, Refusal.EXPIRED, Refusal.RETIRED_KEY, Refusal.NOT_YET_VALID, Refusal.SWITCHED_OFF);
+    private static final Set<RelayRefusal> MISCONFIGURATION_CAUSES = EnumSet.of(
+            RelayRefusal.WRONG_PASSWORD,
+            RelayRefusal.EXPIRED,
+            RelayRefusal.RETIRED_KEY,
+            RelayRefusal.NOT_YET_VALID,
+            RelayRefusal.SWITCHED_OFF);
 
     /** The prefix bits of unique local addresses (RFC 4193). Multicast addresses also match, but are never a source. */
     private static final int UNIQUE_LOCAL = 0xfc;
 
-    private final RelayJournal journal;
+    private final RelayEventLogger journal;
     private final Supplier<Instant> clock;
 
-    public RelayAlarms(RelayJournal journal, Supplier<Instant> clock) {
+    public RelayAlarms(RelayEventLogger journal, Supplier<Instant> clock) {
         this.journal = journal;
         this.clock = clock;
     }
 
     @Override
     public List<Alarm> now() {
-        Instant since = clock.get().minus(LATELY);
+        Instant since = clock.get().minus(REFUSAL_WINDOW);
         return journal.refusals().stream()
-                .filter(line -> line.last().isAfter(since) && isInGoodFaith(line))
+                .filter(line -> line.last().isAfter(since) && indicatesMisconfiguration(line))
                 .findFirst()
                 .map(RelayAlarms::alarm)
                 .stream()
                 .toList();
     }
 
-    private static boolean isInGoodFaith(RefusalLine<Refusal> line) {
-        return IN_GOOD_FAITH.contains(line.cause()) || (line.cause() == Refusal.UNKNOWN_USER && isNear(line.address()));
+    private static boolean indicatesMisconfiguration(RefusalSummary<RelayRefusal> line) {
+        return MISCONFIGURATION_CAUSES.contains(line.cause())
+                || (line.cause() == RelayRefusal.UNKNOWN_USER && isPrivateAddress(line.address()));
     }
 
     /**
      * An unknown user from a private network indicates a misconfiguration, whereas one from the internet is probably a
      * scan.
      */
-    private static boolean isNear(String address) {
+    private static boolean isPrivateAddress(String address) {
         InetAddress client = NetUtil.createInetAddressFromIpAddressString(address);
         return client != null
                 && (client.isSiteLocalAddress()
@@ -64,7 +69,7 @@ public final class RelayAlarms implements Alarms.Source {
                         || (client instanceof Inet6Address && (client.getAddress()[0] & UNIQUE_LOCAL) == UNIQUE_LOCAL));
     }
 
-    private static Alarm alarm(RefusalLine<Refusal> line) {
+    private static Alarm alarm(RefusalSummary<RelayRefusal> line) {
         return new Alarm(
                 Alarm.RELAY_CREDENTIALS_REFUSED,
                 "",

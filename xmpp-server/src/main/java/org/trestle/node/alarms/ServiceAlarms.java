@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Raises alarms for services that clients are directed to but that are not running on this node. */
-public final class ServiceAlarms implements Alarms.Source {
+public final class ServiceAlarms implements AlarmTracker.Source {
     private final String node;
     private final BooleanSupplier xmpp;
     private final Supplier<@Nullable String> relay;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.trestle.cluster.budget.TaskMonitor;
 
 /** Raises an alarm for each background task whose {@link TaskMonitor} reports that it is failing. */
-public final class TaskAlarms implements Alarms.Source {
+public final class TaskAlarms implements AlarmTracker.Source {
     private final String node;
     private final MeterRegistry registry;
 

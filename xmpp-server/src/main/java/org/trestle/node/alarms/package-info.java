@@ -1,6 +1,6 @@
 /**
  * Alarms: conditions that need an operator's attention, with their duration and remedy. Each
- * {@link org.trestle.node.alarms.Alarms.Source} checks one part of the node.
+ * {@link org.trestle.node.alarms.AlarmTracker.Source} checks one part of the node.
  */
 @NullMarked
 package org.trestle.node.alarms;

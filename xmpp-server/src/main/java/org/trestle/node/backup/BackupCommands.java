@@ -10,11 +10,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.FileResult;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Saved;
-import org.trestle.node.console.Verb;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.NewFile;
 import org.trestle.node.turn.TurnControl;
@@ -25,7 +25,7 @@ public final class BackupCommands implements Capability {
     static final String FORCE = "--force";
 
     /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
-    private static final int SHORTEST_PASSPHRASE = 8;
+    private static final int MIN_PASSPHRASE_CHARS = 8;
 
     private final Parts parts;
 
@@ -38,11 +38,11 @@ public final class BackupCommands implements Capability {
     public record Parts(
             Cluster cluster,
             Membership membership,
-            Snapshots snapshots,
+            BackupCreator snapshots,
             NodeFiles own,
             XmppControl xmpp,
             TurnControl turn,
-            NodeChanges changes,
+            NodeStateManager changes,
             Predicate<String> guests) {}
 
     public BackupCommands(Parts parts) {
@@ -55,7 +55,7 @@ public final class BackupCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -65,78 +65,78 @@ public final class BackupCommands implements Capability {
                         "backup snapshot",
                         "<name> [--password-file FILE] [--force]",
                         "writes the whole cluster into one sealed file, <name>.bak",
-                        Saved.TOLD,
+                        FileResult.FIELDS,
                         BackupCommands::snapshot),
                 checkDefinition(),
                 CommandDefinition.change(
                         "backup rollback",
                         "<backup-file> [--password-file FILE] [--force]",
                         "takes the running cluster back to a backup; without --force it says what that means",
-                        Saved.TOLD,
+                        FileResult.FIELDS,
                         BackupCommands::rollback),
                 CommandDefinition.change(
                         "backup restore",
                         "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data]",
                         "makes a new cluster of a backup; with an address and a token, this node joins it",
-                        Restored.TOLD,
+                        RestoreResult.FIELDS,
                         BackupCommands::restore));
     }
 
-    private Saved rollback(Request request) throws ConsoleException, IOException {
-        return new Rollback(parts.cluster(), parts.snapshots(), parts.guests()).run(request);
+    private FileResult rollback(Request request) throws ConsoleException, IOException {
+        return new RollbackProcedure(parts.cluster(), parts.snapshots(), parts.guests()).run(request);
     }
 
-    private Restored restore(Request request) throws ConsoleException, IOException {
-        return new Restore(parts.cluster(), parts.membership(), parts.own())
-                .run(request, new Returning(parts.own(), parts.xmpp(), parts.turn(), parts.changes()));
+    private RestoreResult restore(Request request) throws ConsoleException, IOException {
+        return new RestoreProcedure(parts.cluster(), parts.membership(), parts.own())
+                .run(request, new NodeFilesRestorer(parts.own(), parts.xmpp(), parts.turn(), parts.changes()));
     }
 
     /** Returns {@code backup check}, the only backup command that works without a running node. */
-    public static Verb<?> check() {
-        CommandDefinition<BackupCommands, Checked> check = checkDefinition();
-        return new Verb<>(
+    public static ConsoleCommand<?> check() {
+        CommandDefinition<BackupCommands, BackupCheckResult> check = checkDefinition();
+        return new ConsoleCommand<>(
                 check.words(),
                 check.usage(),
                 check.summary(),
-                check.right(),
+                check.permission(),
                 check.result(),
                 BackupCommands::checkFile);
     }
 
-    private static CommandDefinition<BackupCommands, Checked> checkDefinition() {
-        return CommandDefinition.look(
+    private static CommandDefinition<BackupCommands, BackupCheckResult> checkDefinition() {
+        return CommandDefinition.readOnly(
                 "backup check",
                 "<backup-file> [--password-file FILE]",
                 "reads a backup to its end, and says what is in it; changes nothing",
-                Checked.FIELDS,
+                BackupCheckResult.FIELDS,
                 (commands, request) -> checkFile(request));
     }
 
-    private static Checked checkFile(Request request) throws ConsoleException, IOException {
-        return new Checked(
+    private static BackupCheckResult checkFile(Request request) throws ConsoleException, IOException {
+        return new BackupCheckResult(
                 BackupFile.open(request).summary(), Runtime.getRuntime().maxMemory());
     }
 
-    private Saved snapshot(Request request) throws ConsoleException, IOException {
+    private FileResult snapshot(Request request) throws ConsoleException, IOException {
         String name = request.argument(0);
         NewFile file = request.terminal()
-                .create(name.endsWith(BackupFile.ENDING) ? name : name + BackupFile.ENDING, request.has(FORCE));
-        String passphrase = request.secret(BackupFile.PASSPHRASE, "passphrase for the backup", true);
-        if (passphrase.codePointCount(0, passphrase.length()) < SHORTEST_PASSPHRASE) {
-            throw new ConsoleException("the passphrase must have at least " + SHORTEST_PASSPHRASE
+                .create(name.endsWith(BackupFile.EXTENSION) ? name : name + BackupFile.EXTENSION, request.has(FORCE));
+        String passphrase = request.secret(BackupFile.PASSPHRASE_OPTION, "passphrase for the backup", true);
+        if (passphrase.codePointCount(0, passphrase.length()) < MIN_PASSPHRASE_CHARS) {
+            throw new ConsoleException("the passphrase must have at least " + MIN_PASSPHRASE_CHARS
                     + " characters, because anyone who obtains the file can try unlimited guesses");
         }
-        Freshness.await(parts.cluster(), request);
-        OutputStream out = new BufferedOutputStream(file, Seal.BLOCK);
-        Summary summary = parts.snapshots()
-                .write(out, Seal.of(passphrase, parts.snapshots().random()));
+        ReadBarrier.await(parts.cluster(), request);
+        OutputStream out = new BufferedOutputStream(file, BackupCipher.BLOCK_BYTES);
+        BackupSummary summary = parts.snapshots()
+                .write(out, BackupCipher.of(passphrase, parts.snapshots().random()));
         out.flush();
         String place = file.finish();
-        Contents contents = summary.contents();
+        BackupManifest contents = summary.contents();
         int nodes = contents.members().size();
         List<String> lines = new ArrayList<>();
-        lines.add(Saved.name(place) + " contains the whole cluster: " + (nodes == 1 ? "one node" : nodes + " nodes")
-                + ", " + summary.words());
+        lines.add(FileResult.name(place) + " contains the whole cluster: "
+                + (nodes == 1 ? "one node" : nodes + " nodes") + ", " + summary.describe());
         contents.members().stream()
                 .filter(member -> member.files() == null)
                 .forEach(member -> lines.add(
@@ -146,6 +146,6 @@ public final class BackupCommands implements Capability {
         }
         lines.add("the file cannot be opened without the passphrase, so store that separately; verify "
                 + "the file with \"backup check\"");
-        return new Saved(lines, place);
+        return new FileResult(lines, place);
     }
 }

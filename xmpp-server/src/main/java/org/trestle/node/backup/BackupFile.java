@@ -15,21 +15,21 @@ import org.trestle.node.shell.UnusableFileException;
  * methods block.
  */
 final class BackupFile {
-    static final String PASSPHRASE = "--password-file";
+    static final String PASSPHRASE_OPTION = "--password-file";
 
     /** The file name extension of backups. */
-    static final String ENDING = ".bak";
+    static final String EXTENSION = ".bak";
 
     private final Request request;
     private final String name;
-    private final Seal seal;
+    private final BackupCipher cipher;
     private final String passphrase;
-    private final Summary summary;
+    private final BackupSummary summary;
 
-    private BackupFile(Request request, String name, Seal seal, String passphrase, Summary summary) {
+    private BackupFile(Request request, String name, BackupCipher cipher, String passphrase, BackupSummary summary) {
         this.request = request;
         this.name = name;
-        this.seal = seal;
+        this.cipher = cipher;
         this.passphrase = passphrase;
         this.summary = summary;
     }
@@ -42,13 +42,13 @@ final class BackupFile {
 
     /** Asks for the passphrase and verifies the file that the first argument names. */
     static BackupFile open(Request request) throws ConsoleException, IOException {
-        String name = found(request.terminal(), request.argument(0));
-        String passphrase = request.secret(PASSPHRASE, "passphrase of the backup", false);
+        String name = locate(request.terminal(), request.argument(0));
+        String passphrase = request.secret(PASSPHRASE_OPTION, "passphrase of the backup", false);
         try (InputStream in = request.terminal().open(name)) {
-            Seal seal = Seal.read(new DataInputStream(in), passphrase);
-            Summary summary = Summary.of(new BackupReader(in, seal));
-            Versions.check(summary.contents().version(), Versions.OWN);
-            return new BackupFile(request, name, seal, passphrase, summary);
+            BackupCipher cipher = BackupCipher.read(new DataInputStream(in), passphrase);
+            BackupSummary summary = BackupSummary.of(new BackupReader(in, cipher));
+            BackupVersions.check(summary.contents().version(), BackupVersions.CURRENT);
+            return new BackupFile(request, name, cipher, passphrase, summary);
         } catch (UnusableFileException unusable) {
             throw refused(name, unusable);
         }
@@ -58,14 +58,14 @@ final class BackupFile {
      * Locates the file before the passphrase is requested. The extension is optional, as in the older product's
      * console.
      */
-    private static String found(Terminal terminal, String name) throws ConsoleException, IOException {
+    private static String locate(Terminal terminal, String name) throws ConsoleException, IOException {
         try {
             terminal.open(name).close();
             return name;
         } catch (ConsoleException missing) {
             try {
-                terminal.open(name + ENDING).close();
-                return name + ENDING;
+                terminal.open(name + EXTENSION).close();
+                return name + EXTENSION;
             } catch (ConsoleException also) {
                 missing.addSuppressed(also);
                 throw missing;
@@ -77,21 +77,21 @@ final class BackupFile {
         return new ConsoleException(name + " cannot be used: " + why.getMessage() + ". Nothing was changed", why);
     }
 
-    Summary summary() {
+    BackupSummary summary() {
         return summary;
     }
 
     /** Returns a cipher for another file, with the same passphrase but a new key. */
-    Seal another(SecureRandom random) {
-        return Seal.of(passphrase, random);
+    BackupCipher newCipher(SecureRandom random) {
+        return BackupCipher.of(passphrase, random);
     }
 
     <T> T read(Use<T> use) throws ConsoleException, IOException {
         try (InputStream in = request.terminal().open(name)) {
-            if (!Arrays.equals(in.readNBytes(seal.header().length), seal.header())) {
+            if (!Arrays.equals(in.readNBytes(cipher.header().length), cipher.header())) {
                 throw new UnusableFileException("it was replaced while the command was running");
             }
-            return use.read(new BackupReader(in, seal));
+            return use.read(new BackupReader(in, cipher));
         } catch (UnusableFileException unusable) {
             throw refused(name, unusable);
         }

@@ -14,27 +14,28 @@ import org.trestle.node.shell.UnusableFileException;
 /** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
 final class BackupReader {
     private final DataInputStream in;
-    private final Contents contents;
+    private final BackupManifest contents;
     private String table = "";
 
-    BackupReader(InputStream from, Seal seal) throws IOException {
+    BackupReader(InputStream from, BackupCipher cipher) throws IOException {
         try {
-            in = BackupWriter.FORMAT.open(new BufferedInputStream(new SealedInput(from, seal), Seal.BLOCK));
-            contents = Contents.read(in);
+            in = BackupWriter.FORMAT.open(
+                    new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES));
+            contents = BackupManifest.read(in);
             table = in.readUTF();
         } catch (UnreadableException newer) {
             throw new UnusableFileException(
                     "it was written by a newer version of Trestle; use that version or a later one");
         } catch (EOFException odd) {
-            throw endsEarly();
+            throw truncated();
         }
     }
 
-    private static UnusableFileException endsEarly() {
+    private static UnusableFileException truncated() {
         return new UnusableFileException("it is truncated; use another copy");
     }
 
-    Contents contents() {
+    BackupManifest contents() {
         return contents;
     }
 
@@ -59,7 +60,7 @@ final class BackupReader {
             }
             return null;
         } catch (EOFException odd) {
-            throw endsEarly();
+            throw truncated();
         }
     }
 }

@@ -18,9 +18,10 @@ final class BackupWriter {
 
     private BackupWriter() {}
 
-    static void write(OutputStream to, Seal seal, Contents contents, TablesImage tables) throws IOException {
-        SealedOutput sealed = new SealedOutput(to, seal);
-        FORMAT.write(new BufferedOutputStream(sealed, Seal.BLOCK), out -> {
+    static void write(OutputStream to, BackupCipher seal, BackupManifest contents, TablesImage tables)
+            throws IOException {
+        EncryptingOutputStream sealed = new EncryptingOutputStream(to, seal);
+        FORMAT.write(new BufferedOutputStream(sealed, BackupCipher.BLOCK_BYTES), out -> {
             contents.write(out);
             for (String table : order(tables)) {
                 rows(
@@ -34,10 +35,10 @@ final class BackupWriter {
     }
 
     private static List<String> order(TablesImage tables) {
-        List<String> names =
-                new ArrayList<>(tables.names().stream().filter(Kinds::isSaved).toList());
-        names.remove(Kinds.ACCOUNTS);
-        names.add(0, Kinds.ACCOUNTS); // Even if empty: it determines the owners of other rows.
+        List<String> names = new ArrayList<>(
+                tables.names().stream().filter(BackupTables::isSaved).toList());
+        names.remove(BackupTables.ACCOUNTS);
+        names.add(0, BackupTables.ACCOUNTS); // Even if empty: it determines the owners of other rows.
         return names;
     }
 

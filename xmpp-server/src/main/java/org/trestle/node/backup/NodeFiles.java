@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.pki.FileArea;
-import org.trestle.node.pki.FileArea.Role;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiDirectory.Role;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.settings.NodeState;
@@ -30,7 +30,7 @@ public final class NodeFiles {
 
     private final NodeConfig config;
     private final NodeConfig.Tls relay;
-    private final FileArea area;
+    private final PkiDirectory area;
 
     /** The service and origin of a certificate. The constant's name is the prefix of its file names in the backup. */
     enum Source {
@@ -46,7 +46,7 @@ public final class NodeFiles {
     }
 
     /** @param relay the relay's certificate files from the configuration */
-    public NodeFiles(NodeConfig config, NodeConfig.Tls relay, FileArea area) {
+    public NodeFiles(NodeConfig config, NodeConfig.Tls relay, PkiDirectory area) {
         this.config = config;
         this.relay = relay;
         this.area = area;
@@ -69,12 +69,12 @@ public final class NodeFiles {
         return (source == Source.XMPP_CONFIGURED ? config.tls() : relay).key() != null;
     }
 
-    FileArea area() {
+    PkiDirectory area() {
         return area;
     }
 
     /** Reads all files. It blocks. */
-    Map<String, byte[]> now(NodeState state) throws IOException, PkiException {
+    Map<String, byte[]> readAll(NodeState state) throws IOException, PkiException {
         Map<String, byte[]> files = new LinkedHashMap<>();
         files.put(SETTINGS, state.text().getBytes(StandardCharsets.UTF_8));
         if (!add(files, Source.XMPP_INSTALLED, state.certificate())
@@ -132,7 +132,7 @@ public final class NodeFiles {
     void selfSigned(List<PkiFile> files) throws ConsoleException {
         try {
             for (PkiFile file : files) {
-                Durable.write(config.data().resolve(SELF_SIGNED).resolve(file.name()), file.bytes());
+                DurableFiles.write(config.data().resolve(SELF_SIGNED).resolve(file.name()), file.bytes());
             }
         } catch (IOException unwritable) {
             throw new ConsoleException(

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
@@ -19,22 +19,22 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
-import org.trestle.node.pki.NamedFiles;
 import org.trestle.node.pki.PkiFile;
+import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.session.DrainingNodes;
 
 /** The {@code xmpp cluster} commands, which form, join, leave and inspect the cluster. */
 public final class ClusterCommands implements Capability {
     private static final int CLUSTER_PORT = 5290;
-    private static final Duration INVITATION = Duration.ofMinutes(30);
-    private static final Duration LONGEST_INVITATION = Duration.ofDays(7);
+    private static final Duration DEFAULT_TOKEN_VALIDITY = Duration.ofMinutes(30);
+    private static final Duration MAX_TOKEN_VALIDITY = Duration.ofDays(7);
     private static final String FORCE = "--force";
     private static final String DROP_DATA = "--drop-data";
     private static final String VALID = "--valid";
@@ -47,11 +47,11 @@ public final class ClusterCommands implements Capability {
     /**
      * An invitation to join.
      *
-     * @param by the address of the member that the new node contacts
+     * @param memberAddress the address of the member that the new node contacts
      */
-    private record Invited(Membership.Invitation invitation, NodeAddress by) {}
+    private record InviteResult(Membership.Invitation invitation, NodeAddress memberAddress) {}
 
-    private static final Fields<Invited> INVITED = Fields.<Invited>of()
+    private static final Fields<InviteResult> INVITED = Fields.<InviteResult>of()
             .with("Token", "token", Schema.TEXT, invited -> invited.invitation().token())
             .with(
                     "Valid until",
@@ -62,15 +62,15 @@ public final class ClusterCommands implements Capability {
                     "Type on the new node",
                     "command",
                     Schema.TEXT,
-                    invited -> "xmpp cluster join " + invited.by() + " "
+                    invited -> "xmpp cluster join " + invited.memberAddress() + " "
                             + invited.invitation().token());
 
     private final Cluster cluster;
     private final Membership membership;
-    private final NamedFiles files;
+    private final PkiFileResolver files;
     private final ServiceSwitch service;
 
-    public ClusterCommands(Cluster cluster, Membership membership, NamedFiles files, ServiceSwitch service) {
+    public ClusterCommands(Cluster cluster, Membership membership, PkiFileResolver files, ServiceSwitch service) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;
@@ -109,19 +109,19 @@ public final class ClusterCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ClusterCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp cluster status",
                         "[--check]",
                         "shows the cluster as this node sees it; --check: exit code 2 if it has no quorum",
                         ClusterReport.FIELDS,
                         ClusterCommands::status),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp cluster fingerprint",
                         "",
                         "shows a checksum of this node's replicated state; it is equal on all nodes at the "
@@ -178,64 +178,64 @@ public final class ClusterCommands implements Capability {
                 cluster.status(), new DrainingNodes(cluster.tables()).all().keySet(), request.has(Check.OPTION));
     }
 
-    private Done enable() throws ConsoleException {
-        return Done.of(
+    private Confirmation enable() throws ConsoleException {
+        return Confirmation.of(
                 cluster.status().clustered()
                         ? "clustering enabled; this node is a member of a cluster"
                         : "clustering enabled; next: \"xmpp cluster initialize\" on the first node, "
                                 + "\"xmpp cluster join <address> <token>\" on the others");
     }
 
-    private Done initialize(Request request) throws ConsoleException {
+    private Confirmation initialize(Request request) throws ConsoleException {
         ClusterStatus status = cluster.status();
         if (status.role() == Role.NO_QUORUM && status.peers().size() > 1) {
             throw new ConsoleException(
-                    Obstacle.BUSY,
+                    ErrorCategory.BUSY,
                     "this node is in a cluster of " + status.peers().size() + " that has no quorum. "
-                            + ClusterReport.WITHOUT_THE_OTHERS);
+                            + ClusterReport.RECOVERY_ADVICE);
         }
         int before = status.clustered() ? status.peers().size() : 1;
         Await.membership(membership.initialize(request::progress));
-        return Done.of((before > 1
+        return Confirmation.of((before > 1
                         ? "this node is in a cluster of " + before
                         : "this node is the first member of a new cluster")
                 + "; \"xmpp cluster invite\" prints the command for the next node");
     }
 
-    private Invited invite(Request request) throws ConsoleException {
+    private InviteResult invite(Request request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
         // The role check excludes a joining node, which does not know yet that it is clustered.
         if (!status.clustered() && status.role() == Role.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }
-        Membership.Invitation invitation = Await.everywhere(cluster, membership.invite(validity));
+        Membership.Invitation invitation = Await.appliedEverywhere(cluster, membership.invite(validity));
         NodeAddress address = cluster.status().peers().stream()
                 .filter(peer -> peer.id().equals(cluster.self()))
                 .map(ClusterStatus.Peer::cluster)
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException("this node is still joining a cluster; try again in a moment"));
-        return new Invited(invitation, address);
+        return new InviteResult(invitation, address);
     }
 
     private static Duration validity(Request request) throws ConsoleException {
         String minutes = request.option(VALID);
         if (minutes == null) {
-            return INVITATION;
+            return DEFAULT_TOKEN_VALIDITY;
         }
         try {
             Duration validity = Duration.ofMinutes(Long.parseLong(minutes));
-            if (validity.compareTo(Duration.ZERO) > 0 && validity.compareTo(LONGEST_INVITATION) <= 0) {
+            if (validity.compareTo(Duration.ZERO) > 0 && validity.compareTo(MAX_TOKEN_VALIDITY) <= 0) {
                 return validity;
             }
         } catch (NumberFormatException | ArithmeticException notANumber) {
             throw new ConsoleException("\"" + minutes + "\" is not a number of minutes", notANumber);
         }
         throw new ConsoleException(
-                "a token is valid for 1 to " + LONGEST_INVITATION.toMinutes() + " minutes, not " + minutes);
+                "a token is valid for 1 to " + MAX_TOKEN_VALIDITY.toMinutes() + " minutes, not " + minutes);
     }
 
-    private Done join(Request request) throws ConsoleException, IOException {
+    private Confirmation join(Request request) throws ConsoleException, IOException {
         NodeAddress member = address(request.argument(0), "join <address> <token>");
         String token = request.argumentOrNull(1);
         if (token != null && token.equals("-")) {
@@ -245,20 +245,21 @@ public final class ClusterCommands implements Capability {
                 membership.join(member, token == null ? "" : token, request.has(DROP_DATA), request::progress));
         List<String> lines = new ArrayList<>();
         long voters = cluster.status().voters();
-        lines.add("this node is a voting member; the cluster has " + voters + " voting nodes" + odd(voters));
+        lines.add(
+                "this node is a voting member; the cluster has " + voters + " voting nodes" + evenSizeWarning(voters));
         if (!service.enabled()) {
             lines.add("XMPP is disabled on this node; \"xmpp enable\" starts it");
         }
-        return new Done(lines);
+        return new Confirmation(lines);
     }
 
-    private Done form(Request request) throws ConsoleException {
+    private Confirmation form(Request request) throws ConsoleException {
         List<NodeAddress> nodes = new ArrayList<>();
         for (String address : request.arguments()) {
             nodes.add(address(address, "form <address> <address>…"));
         }
         Await.membership(membership.form(nodes, request::progress));
-        return Done.of(
+        return Confirmation.of(
                 "this node is in a cluster of " + cluster.status().peers().size());
     }
 
@@ -271,7 +272,7 @@ public final class ClusterCommands implements Capability {
     }
 
     /** Returns a warning if the number of voters is even, and otherwise an empty string. */
-    private static String odd(long voters) {
+    private static String evenSizeWarning(long voters) {
         if (voters % 2 != 0) {
             return "";
         }
@@ -281,43 +282,43 @@ public final class ClusterCommands implements Capability {
                         + " nodes: add another node, or remove one that is down";
     }
 
-    private Done leave(Request request) throws ConsoleException {
+    private Confirmation leave(Request request) throws ConsoleException {
         if (!cluster.status().clustered()) {
-            return Done.of("this node is not in a cluster; clustering disabled");
+            return Confirmation.of("this node is not in a cluster; clustering disabled");
         }
-        return Done.of(
-                new Departure(cluster, membership, service).leave(request)
+        return Confirmation.of(
+                new ClusterLeaveProcedure(cluster, membership, service).leave(request)
                         ? "this node has left its cluster, is standalone, and refuses XMPP connections; "
-                                + Departure.SERVE
+                                + ClusterLeaveProcedure.ENABLE_HINT
                         : "this node has left its cluster and is standalone");
     }
 
-    private Done remove(Request request) throws ConsoleException {
+    private Confirmation remove(Request request) throws ConsoleException {
         String name = request.argumentOrNull(0);
         if (name == null) {
             return leave(request);
         }
-        Membership.Former former = former(name);
+        Membership.RemovedNode former = former(name);
         if (former != null) {
             Await.membership(membership.remove(former.id(), true, request::progress));
-            return Done.of("node " + former.name() + " (" + former.id() + ") is not a member; it was removed at "
-                    + former.removed().truncatedTo(ChronoUnit.SECONDS));
+            return Confirmation.of("node " + former.name() + " (" + former.id()
+                    + ") is not a member; it was removed at " + former.removed().truncatedTo(ChronoUnit.SECONDS));
         }
         ClusterStatus.Peer peer = peer(name);
         if (peer.id().equals(cluster.self())) {
             return leave(request);
         }
         Await.membership(membership.remove(peer.id(), request.has(FORCE), request::progress));
-        return Done.of("node " + peer.name() + " (" + peer.id() + ") is no longer a member");
+        return Confirmation.of("node " + peer.name() + " (" + peer.id() + ") is no longer a member");
     }
 
     /**
      * Returns the removed member with this ID or name. Returns null if there is none, or if a current member matches.
      */
-    private Membership.@Nullable Former former(String text) {
+    private Membership.@Nullable RemovedNode former(String text) {
         boolean member = cluster.status().peers().stream()
                 .anyMatch(peer -> peer.name().equals(text) || peer.id().value().equals(text));
-        return membership.former().stream()
+        return membership.removedNodes().stream()
                 .filter(gone -> !member
                         && (gone.name().equals(text) || gone.id().value().equals(text)))
                 .findFirst()
@@ -341,15 +342,15 @@ public final class ClusterCommands implements Capability {
                 ", ",
                 peers.stream().map(peer -> peer.name() + " (" + peer.id() + ")").toList());
         throw new ConsoleException(
-                Obstacle.MISSING,
+                ErrorCategory.MISSING,
                 found.isEmpty()
                         ? "there is no member \"" + text + "\"; members: " + all
                         : "\"" + text + "\" matches more than one member; use its ID: " + all);
     }
 
-    private Done trust(Request request) throws ConsoleException, IOException {
+    private Confirmation trust(Request request) throws ConsoleException, IOException {
         PkiFile bundle = files.find(request.terminal(), request.argument(0));
-        Await.everywhere(cluster, membership.trust(new String(bundle.bytes(), StandardCharsets.US_ASCII)));
-        return Done.of("the certificates in " + bundle.name() + " are trusted");
+        Await.appliedEverywhere(cluster, membership.trust(new String(bundle.bytes(), StandardCharsets.US_ASCII)));
+        return Confirmation.of("the certificates in " + bundle.name() + " are trusted");
     }
 }

@@ -9,36 +9,36 @@ import org.trestle.cluster.node.ClusterSettings;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
-import org.trestle.node.ports.Listening;
-import org.trestle.node.ports.Ports;
+import org.trestle.node.ports.ListenAddresses;
+import org.trestle.node.ports.PortCheck;
 import org.trestle.node.shell.ConsoleException;
 
 /** The cluster's timing options, {@code trestle.cluster}. */
 public record ClusterConfig(Duration election, Duration heartbeat, Duration lease, Duration request, Duration submit) {
-    private static final Duration SHORTEST = Duration.ofMillis(5);
-    private static final Duration LONGEST = Duration.ofMinutes(5);
+    private static final Duration MIN_DURATION = Duration.ofMillis(5);
+    private static final Duration MAX_DURATION = Duration.ofMinutes(5);
 
     public static ClusterConfig read(Options options) throws ConfigurationException {
         ClusterConfig cluster = new ClusterConfig(
-                options.duration("trestle.cluster.election", SHORTEST, LONGEST),
-                options.duration("trestle.cluster.heartbeat", SHORTEST, LONGEST),
-                options.duration("trestle.cluster.lease", SHORTEST, LONGEST),
-                options.duration("trestle.cluster.request", SHORTEST, LONGEST),
-                options.duration("trestle.cluster.submit", SHORTEST, LONGEST));
+                options.duration("trestle.cluster.election", MIN_DURATION, MAX_DURATION),
+                options.duration("trestle.cluster.heartbeat", MIN_DURATION, MAX_DURATION),
+                options.duration("trestle.cluster.lease", MIN_DURATION, MAX_DURATION),
+                options.duration("trestle.cluster.request", MIN_DURATION, MAX_DURATION),
+                options.duration("trestle.cluster.submit", MIN_DURATION, MAX_DURATION));
         if (cluster.heartbeat().multipliedBy(3).compareTo(cluster.election()) > 0) {
-            throw options.wrong("trestle.cluster.election", "at least three times trestle.cluster.heartbeat");
+            throw options.invalid("trestle.cluster.election", "at least three times trestle.cluster.heartbeat");
         }
         if (cluster.lease().compareTo(cluster.election()) < 0) {
-            throw options.wrong("trestle.cluster.lease", "at least trestle.cluster.election");
+            throw options.invalid("trestle.cluster.lease", "at least trestle.cluster.election");
         }
         return cluster;
     }
 
     /** Returns the port on which this node accepts connections from other nodes. */
-    public static List<Ports.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
+    public static List<PortCheck.Port> ports(NodeConfig.Listen listen) throws ConsoleException {
         InetAddress address =
-                Listening.of(List.of(listen.address())).addresses().get(0);
-        return List.of(new Ports.Port("cluster", address, listen.cluster(), "trestle.listen.cluster"));
+                ListenAddresses.of(List.of(listen.address())).addresses().get(0);
+        return List.of(new PortCheck.Port("cluster", address, listen.cluster(), "trestle.listen.cluster"));
     }
 
     /** Converts the configuration to the settings of the cluster module. */

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
-import org.trestle.cluster.api.StateUse;
-import org.trestle.node.console.Ages;
+import org.trestle.cluster.api.StateUsage;
 import org.trestle.node.console.Check;
+import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 
@@ -23,7 +23,7 @@ import org.trestle.node.console.Schema;
  */
 record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked) {
     /** The recovery procedure for the only surviving node. */
-    static final String WITHOUT_THE_OTHERS =
+    static final String RECOVERY_ADVICE =
             "If the other nodes and their disks are permanently lost, recover from this node's "
                     + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\" and \"xmpp "
                     + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
@@ -32,33 +32,33 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
     private static final Fields<ClusterReport> QUORUM = Fields.<ClusterReport>of()
             .with("up", Schema.NUMBER, report -> report.status().votersUp())
             .with("voters", Schema.NUMBER, report -> report.status().voters())
-            .with("mayLose", Schema.NUMBER, report -> report.status().mayLose())
+            .with("mayLose", Schema.NUMBER, report -> report.status().failureTolerance())
             .with("words", Schema.TEXT, ClusterReport::quorum);
 
-    private static final Fields<StateUse.Part> PART = Fields.<StateUse.Part>of()
-            .with("name", Schema.TEXT, StateUse.Part::name)
-            .with("bytes", Schema.NUMBER, StateUse.Part::bytes)
-            .with("limit", Schema.NUMBER, StateUse.Part::limit);
+    private static final Fields<StateUsage.Part> PART = Fields.<StateUsage.Part>of()
+            .with("name", Schema.TEXT, StateUsage.Part::name)
+            .with("bytes", Schema.NUMBER, StateUsage.Part::bytes)
+            .with("limit", Schema.NUMBER, StateUsage.Part::limit);
 
-    private static final Fields<StateUse> MEMORY = Fields.<StateUse>of()
-            .with("bytes", Schema.NUMBER, StateUse::bytes)
-            .with("limit", Schema.NUMBER, StateUse::limit)
-            .with("alarm", Schema.FLAG, StateUse::alarm)
-            .with("parts", Schema.list(PART), StateUse::parts);
+    private static final Fields<StateUsage> MEMORY = Fields.<StateUsage>of()
+            .with("bytes", Schema.NUMBER, StateUsage::bytes)
+            .with("limit", Schema.NUMBER, StateUsage::limit)
+            .with("alarm", Schema.FLAG, StateUsage::alarm)
+            .with("parts", Schema.list(PART), StateUsage::parts);
 
     /**
      * A member of the cluster.
      *
-     * @param leads whether it is the leader
+     * @param isLeader whether it is the leader
      */
-    private record Member(ClusterStatus.Peer peer, boolean leads, boolean draining) {}
+    private record Member(ClusterStatus.Peer peer, boolean isLeader, boolean draining) {}
 
     private static final Fields<Member> MEMBER = Fields.<Member>of()
             .with("id", Schema.TEXT, member -> member.peer().id())
             .with("name", Schema.TEXT, member -> member.peer().name())
             .with("client", Schema.TEXT, member -> member.peer().client())
             .with("cluster", Schema.TEXT, member -> member.peer().cluster())
-            .with("leader", Schema.FLAG, Member::leads)
+            .with("leader", Schema.FLAG, Member::isLeader)
             .with("voting", Schema.FLAG, member -> member.peer().voting())
             .with("up", Schema.FLAG, member -> member.peer().up())
             .optional("draining", Schema.FLAG, member -> member.draining() ? true : null)
@@ -83,8 +83,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .with("notice", Schema.TEXT, report -> report.status().notice())
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", Schema.list(MEMBER), ClusterReport::members)
-            .said(ClusterReport::text)
-            .exit(report -> report.checked() && !report.serves() ? Check.NOBODY_SERVED : 0);
+            .withText(ClusterReport::text)
+            .exit(report -> report.checked() && !report.serves() ? Check.EXIT_NOT_SERVING : 0);
 
     private static @Nullable Long millis(@Nullable Duration time) {
         return time == null ? null : time.toMillis();
@@ -92,7 +92,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
 
     private List<Member> members() {
         return status.peers().stream()
-                .map(peer -> new Member(peer, leads(peer), draining.contains(peer.id())))
+                .map(peer -> new Member(peer, isLeader(peer), draining.contains(peer.id())))
                 .toList();
     }
 
@@ -105,7 +105,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         text.append("State: ").append(state()).append('\n');
         text.append("List of peers\n");
         for (ClusterStatus.Peer peer : status.peers()) {
-            text.append(peer.client()).append(leads(peer) ? " (Leader)\n" : "\n");
+            text.append(peer.client()).append(isLeader(peer) ? " (Leader)\n" : "\n");
         }
         text.append("\nQuorum: ").append(quorum()).append('\n');
         text.append("Term: ").append(status.term()).append('\n');
@@ -113,18 +113,18 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (status.leader() == null) {
             text.append("Leader: none known\n");
         } else if (since != null) {
-            text.append("Leader since: ").append(Ages.words(since)).append('\n');
+            text.append("Leader since: ").append(DurationText.format(since)).append('\n');
         }
         if (status.lastLeaderChange() != null) {
             text.append("Last leader change: ")
                     .append(status.lastLeaderChange().truncatedTo(ChronoUnit.SECONDS))
                     .append('\n');
         }
-        text.append(lost() ? "Nodes, as last known:\n" : "Nodes:\n");
+        text.append(lacksQuorum() ? "Nodes, as last known:\n" : "Nodes:\n");
         nodes(text);
-        StateUse state = status.state();
+        StateUsage state = status.state();
         if (state != null) {
-            text.append("Replicated state: ").append(state.words()).append('\n');
+            text.append("Replicated state: ").append(state.summary()).append('\n');
             if (state.alarm()) {
                 text.append("The replicated state is nearly full: give all nodes more memory "
                                 + "(TRESTLE_JAVA_OPTS=-Xmx...) and restart ")
@@ -155,18 +155,18 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
     }
 
     private void advice(StringBuilder text) {
-        if (lost()) {
+        if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
                 text.append('\n'); // the notice gives the cause and the remedy
                 return;
             }
             text.append(" It recovers automatically ");
-            if (status.mayLose() >= 0) {
+            if (status.failureTolerance() >= 0) {
                 text.append("as soon as a leader is elected.\n");
                 return;
             }
-            long missing = -status.mayLose();
+            long missing = -status.failureTolerance();
             text.append(missing == 1 ? "when one more node is" : "when " + missing + " more nodes are")
                     .append(" up; check that the other nodes are running and that port ")
                     .append(status.peers().stream()
@@ -174,7 +174,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
                             .map(peer -> peer.cluster().port())
                             .orElse(5290))
                     .append(" is reachable on them.\n")
-                    .append(WITHOUT_THE_OTHERS)
+                    .append(RECOVERY_ADVICE)
                     .append('\n');
         } else if (!status.clustered()) {
             text.append("This node is not in a cluster: \"xmpp cluster initialize\" creates one, ")
@@ -182,7 +182,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         }
     }
 
-    private boolean lost() {
+    private boolean lacksQuorum() {
         return status.role() == Role.NO_QUORUM;
     }
 
@@ -198,13 +198,13 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
 
     private String quorum() {
         String up = status.votersUp() + " of " + status.voters() + " up; ";
-        if (status.mayLose() < 0) {
-            return up + "needs " + -status.mayLose() + " more";
+        if (status.failureTolerance() < 0) {
+            return up + "needs " + -status.failureTolerance() + " more";
         }
-        return up + (lost() ? "no leader yet" : "may lose " + status.mayLose() + " more");
+        return up + (lacksQuorum() ? "no leader yet" : "may lose " + status.failureTolerance() + " more");
     }
 
-    private boolean leads(ClusterStatus.Peer peer) {
+    private boolean isLeader(ClusterStatus.Peer peer) {
         return peer.id().equals(status.leader());
     }
 
@@ -212,7 +212,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (!peer.voting()) {
             return "joining";
         }
-        if (leads(peer)) {
+        if (isLeader(peer)) {
             return "leader";
         }
         if (draining.contains(peer.id())) {
@@ -222,14 +222,14 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
     }
 
     private String condition(ClusterStatus.Peer peer) {
-        Duration heard = peer.lastHeard();
+        Duration lastContact = peer.lastHeard();
         if (peer.id().equals(status.self())) {
-            return (lost() ? "no quorum" : role(peer)) + ", this node";
+            return (lacksQuorum() ? "no quorum" : role(peer)) + ", this node";
         }
-        String age = heard == null ? "never seen" : "seen " + Ages.words(heard) + " ago";
+        String age = lastContact == null ? "never seen" : "seen " + DurationText.format(lastContact) + " ago";
         if (!peer.up()) {
             return "DOWN, " + age;
         }
-        return (lost() ? "up, " : role(peer) + ", up, ") + age;
+        return (lacksQuorum() ? "up, " : role(peer) + ", up, ") + age;
     }
 }

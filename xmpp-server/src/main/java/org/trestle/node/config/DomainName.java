@@ -31,12 +31,12 @@ public final class DomainName {
         } catch (IllegalArgumentException notValid) {
             String why = String.valueOf(notValid.getMessage());
             throw new IllegalArgumentException(
-                    meant(text, ": " + why.substring(why.lastIndexOf(" is not legal, ") + 15)));
+                    suggestion(text, ": " + why.substring(why.lastIndexOf(" is not legal, ") + 15)));
         }
         if (!(jid instanceof DomainJid)
                 || jid.resource() != null
                 || QUOTE.matcher(jid.domain()).find()) {
-            throw new IllegalArgumentException(meant(text, ""));
+            throw new IllegalArgumentException(suggestion(text, ""));
         }
         String domain = jid.domain();
         if (isAddress(domain)) {
@@ -49,7 +49,7 @@ public final class DomainName {
         return domain.startsWith("[") || NetUtil.isValidIpV4Address(domain) || NetUtil.isValidIpV6Address(domain);
     }
 
-    private static String meant(String text, String otherwise) {
+    private static String suggestion(String text, String otherwise) {
         String inner = AROUND.matcher(text).replaceAll("");
         boolean isDomain = !inner.equals(text)
                 && Jid.parse(inner) instanceof DomainJid jid

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import org.trestle.auth.sheet.Letters;
+import org.trestle.auth.csv.TextDecoder;
 
 /** Parses a hand-written HOCON file, and reports mistakes with their line numbers. */
 final class HoconFile {
@@ -35,7 +35,7 @@ final class HoconFile {
             check("", config.root());
             return config;
         } catch (ConfigException broken) {
-            throw new ConfigurationException(words(broken));
+            throw new ConfigurationException(describe(broken));
         } catch (IOException unreadable) {
             throw new ConfigurationException(file + ": this file cannot be read: " + unreadable.getMessage());
         }
@@ -58,7 +58,7 @@ final class HoconFile {
             for (Map.Entry<String, ConfigValue> entry : section.entrySet()) {
                 String inner = name.isEmpty() ? entry.getKey() : name + "." + entry.getKey();
                 check(inner, entry.getValue());
-                if (!Letters.isWhole(entry.getKey())) {
+                if (!TextDecoder.isFullyDecoded(entry.getKey())) {
                     throw notUtf8(inner, entry.getValue());
                 }
             }
@@ -67,11 +67,11 @@ final class HoconFile {
                 check(name, item);
             }
         } else if (value.unwrapped() instanceof String text && !text.isEmpty()) {
-            if (!Letters.isWhole(text)) {
+            if (!TextDecoder.isFullyDecoded(text)) {
                 throw notUtf8(name, value);
             }
-            boolean toldBetter = name.equals("trestle.domain"); // That error suggests the intended domain.
-            if (!toldBetter
+            boolean hasSpecificError = name.equals("trestle.domain"); // That error suggests the intended domain.
+            if (!hasSpecificError
                     && QUOTES.indexOf(text.charAt(0)) >= 0
                     && QUOTES.indexOf(text.charAt(text.length() - 1)) >= 0) {
                 throw new ConfigurationException(Options.where(value.origin()) + name
@@ -82,20 +82,20 @@ final class HoconFile {
 
     private static ConfigurationException notUtf8(String name, ConfigValue value) {
         return new ConfigurationException(Options.where(value.origin()) + name
-                + " contains a character in another encoding, expected UTF-8: " + Letters.ADVICE);
+                + " contains a character in another encoding, expected UTF-8: " + TextDecoder.ADVICE);
     }
 
     /** Returns the parser's message without the tokens that it quotes, because they may be part of a password. */
-    private static String words(ConfigException broken) {
+    private static String describe(ConfigException broken) {
         String message = String.valueOf(broken.getMessage());
         if (broken.origin() == null) {
             return message;
         }
         String prefix = broken.origin().description() + ": ";
-        String said = message.startsWith(prefix) ? message.substring(prefix.length()) : message;
+        String detail = message.startsWith(prefix) ? message.substring(prefix.length()) : message;
         return Options.where(broken.origin())
-                + (said.contains("end of file")
+                + (detail.contains("end of file")
                         ? "the file ends too early, expected a } or ] for each { and ["
-                        : said.replaceAll("'[^']{2,}'", "'…'"));
+                        : detail.replaceAll("'[^']{2,}'", "'…'"));
     }
 }

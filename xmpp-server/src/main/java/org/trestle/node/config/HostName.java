@@ -16,11 +16,11 @@ public final class HostName {
     /** Returns the host name that "dns expected" proposes for a node that has only an IP address. */
     public static String published(String node, String domain) {
         String first = node.toLowerCase(Locale.ROOT).split("\\.", 2)[0];
-        return (complaint(first) == null ? first : "xmpp" + Integer.toHexString(node.hashCode())) + "." + domain;
+        return (problem(first) == null ? first : "xmpp" + Integer.toHexString(node.hashCode())) + "." + domain;
     }
 
     /** Returns the reason why {@code text} is not a host name, or null if it is one. */
-    public static @Nullable String complaint(String text) {
+    public static @Nullable String problem(String text) {
         if (text.startsWith("*.")) {
             return "is a wildcard; give the name of this host, such as turn1" + text.substring(1);
         }

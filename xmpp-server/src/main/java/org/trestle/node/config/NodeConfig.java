@@ -98,7 +98,7 @@ public record NodeConfig(
         try {
             return text == null ? null : DomainName.of(text);
         } catch (IllegalArgumentException wrong) {
-            throw options.wrong("trestle.domain", "a domain, such as example.com" + wrong.getMessage());
+            throw options.invalid("trestle.domain", "a domain, such as example.com" + wrong.getMessage());
         }
     }
 
@@ -113,7 +113,7 @@ public record NodeConfig(
                     new NodeAddress(address, options.portOr("trestle.node.client-port", listen.client())),
                     new NodeAddress(address, options.portOr("trestle.node.cluster-port", listen.cluster())));
         } catch (IllegalArgumentException notAHost) {
-            throw options.wrong("trestle.node.address", "an address or host name without a port");
+            throw options.invalid("trestle.node.address", "an address or host name without a port");
         }
     }
 

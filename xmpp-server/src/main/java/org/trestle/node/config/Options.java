@@ -30,7 +30,7 @@ public final class Options {
     private static final Set<String> SECRETS = Set.of("trestle.turn.users", "trestle.turn.keys");
 
     /** Matches the path of a URL. It is hidden because the full URL of a webhook is a credential. */
-    private static final Pattern BEHIND_HOST = Pattern.compile("(://[^/\"\\s]+)/[^\"\\s]+");
+    private static final Pattern URL_PATH = Pattern.compile("(://[^/\"\\s]+)/[^\"\\s]+");
 
     private final Config config;
     private final Config given;
@@ -43,17 +43,16 @@ public final class Options {
 
     /** Returns the options that the file sets, as written. Secrets are hidden, and URLs are cut after the host. */
     public Map<String, String> given() {
-        Map<String, String> told = new TreeMap<>();
+        Map<String, String> redacted = new TreeMap<>();
         given.entrySet()
-                .forEach(option -> told.put(
+                .forEach(option -> redacted.put(
                         option.getKey(),
                         SECRETS.contains(option.getKey())
                                 ? "(not shown)"
-                                : BEHIND_HOST
-                                        .matcher(option.getValue()
+                                : URL_PATH.matcher(option.getValue()
                                                 .render(com.typesafe.config.ConfigRenderOptions.concise()))
                                         .replaceAll("$1/…")));
-        return told;
+        return redacted;
     }
 
     /** Rejects every option in {@code given} that does not exist in {@code known}. */
@@ -62,18 +61,18 @@ public final class Options {
             String name = path.isEmpty() ? entry.getKey() : path + "." + entry.getKey();
             ConfigValue expected = known.get(entry.getKey());
             if (expected == null) {
-                List<String> near = Words.near(entry.getKey(), known.keySet());
+                List<String> near = SpellingSuggestions.similar(entry.getKey(), known.keySet());
                 String hint = near.isEmpty()
                         ? "the options in this section are: "
                                 + String.join(
                                         ", ", known.keySet().stream().sorted().toList())
-                        : "did you mean " + Words.alternatives(near) + "?";
+                        : "did you mean " + SpellingSuggestions.alternatives(near) + "?";
                 throw new ConfigurationException(
                         where(entry.getValue().origin()) + "there is no option " + name + "; " + hint);
             }
             if (expected instanceof ConfigObject section) {
                 if (!(entry.getValue() instanceof ConfigObject inner)) {
-                    throw wrong(name, entry.getValue(), "a section: " + name + " { … }");
+                    throw invalid(name, entry.getValue(), "a section: " + name + " { … }");
                 }
                 refuseUnknown(inner, section, name);
             }
@@ -83,7 +82,7 @@ public final class Options {
     public String text(String name) throws ConfigurationException {
         String text = read(name, "a string", () -> config.getString(name));
         if (text.isBlank()) {
-            throw wrong(name, value(name), "a non-empty string");
+            throw invalid(name, value(name), "a non-empty string");
         }
         return text;
     }
@@ -117,39 +116,39 @@ public final class Options {
                 : number(name, "a port, 1 to 65535, or null", 1, 65535);
     }
 
-    public int count(String name, int least, int most) throws ConfigurationException {
-        return number(name, "a number, " + least + " to " + most, least, most);
+    public int count(String name, int min, int max) throws ConfigurationException {
+        return number(name, "a number, " + min + " to " + max, min, max);
     }
 
-    public int bytes(String name, int least, int most) throws ConfigurationException {
-        String expected = "a size, " + least + " to " + most + " bytes, such as 64 KiB";
+    public int bytes(String name, int min, int max) throws ConfigurationException {
+        String expected = "a size, " + min + " to " + max + " bytes, such as 64 KiB";
         long bytes = read(name, expected, () -> config.getBytes(name));
-        if (bytes < least || bytes > most) {
-            throw wrong(name, value(name), expected);
+        if (bytes < min || bytes > max) {
+            throw invalid(name, value(name), expected);
         }
         return (int) bytes;
     }
 
-    public Duration duration(String name, Duration least, Duration most) throws ConfigurationException {
-        String expected = "a time with its unit, " + least.toMillis() + " ms to " + most.toMillis()
-                + " ms, such as 500 ms or 2 s";
+    public Duration duration(String name, Duration min, Duration max) throws ConfigurationException {
+        String expected =
+                "a time with its unit, " + min.toMillis() + " ms to " + max.toMillis() + " ms, such as 500 ms or 2 s";
         // The parser reads a bare number as milliseconds, even if it is quoted or comes from an environment variable.
         if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
-            throw wrong(name, value(name), expected);
+            throw invalid(name, value(name), expected);
         }
         Duration duration = read(name, expected, () -> config.getDuration(name));
-        if (duration.compareTo(least) < 0 || duration.compareTo(most) > 0) {
-            throw wrong(name, value(name), expected);
+        if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
+            throw invalid(name, value(name), expected);
         }
         return duration;
     }
 
     /** Returns a number of bytes, which may be 0. */
-    public long size(String name, long most) throws ConfigurationException {
-        String expected = "a size, 0 to " + most + " bytes, such as 512 KiB";
+    public long size(String name, long max) throws ConfigurationException {
+        String expected = "a size, 0 to " + max + " bytes, such as 512 KiB";
         long bytes = read(name, expected, () -> config.getBytes(name));
-        if (bytes < 0 || bytes > most) {
-            throw wrong(name, value(name), expected);
+        if (bytes < 0 || bytes > max) {
+            throw invalid(name, value(name), expected);
         }
         return bytes;
     }
@@ -161,7 +160,7 @@ public final class Options {
         if ((tls.key() == null) != (tls.certificate() == null)) {
             String missing = prefix + (tls.key() == null ? "key" : "certificate");
             String present = prefix + (tls.key() == null ? "certificate" : "key");
-            throw wrong(present, missing + " as well: a key and a certificate must be set together");
+            throw invalid(present, missing + " as well: a key and a certificate must be set together");
         }
         return tls;
     }
@@ -174,7 +173,7 @@ public final class Options {
         List<String> words = java.util.Arrays.stream(type.getEnumConstants())
                 .map(constant -> constant.name().toLowerCase(Locale.ROOT).replace('_', '-'))
                 .toList();
-        String expected = Words.alternatives(words);
+        String expected = SpellingSuggestions.alternatives(words);
         return read(
                 name,
                 expected,
@@ -189,15 +188,15 @@ public final class Options {
                 () -> config.getStringList(name).stream().map(read).toList());
     }
 
-    public ConfigurationException wrong(String name, String expected) {
-        return wrong(name, value(name), expected);
+    public ConfigurationException invalid(String name, String expected) {
+        return invalid(name, value(name), expected);
     }
 
-    private int number(String name, String expected, int least, int most) throws ConfigurationException {
+    private int number(String name, String expected, int min, int max) throws ConfigurationException {
         double exact = read(name, expected, () -> config.getDouble(name));
         int number = (int) exact;
-        if (number != exact || number < least || number > most) {
-            throw wrong(name, value(name), expected);
+        if (number != exact || number < min || number > max) {
+            throw invalid(name, value(name), expected);
         }
         return number;
     }
@@ -206,7 +205,7 @@ public final class Options {
         try {
             return reading.get();
         } catch (ConfigException | IllegalArgumentException unreadable) {
-            throw wrong(name, value(name), expected);
+            throw invalid(name, value(name), expected);
         }
     }
 
@@ -218,7 +217,7 @@ public final class Options {
         return value;
     }
 
-    private static ConfigurationException wrong(String name, ConfigValue value, String expected) {
+    private static ConfigurationException invalid(String name, ConfigValue value, String expected) {
         if (SECRETS.contains(name)) {
             return new ConfigurationException(where(value.origin()) + name + " (not shown), expected " + expected);
         }

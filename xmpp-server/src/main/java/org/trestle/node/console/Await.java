@@ -6,7 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.callbridge.CallBridgeException;
 import org.trestle.cluster.api.Cluster;
@@ -19,92 +19,103 @@ import org.trestle.node.shell.ConsoleException;
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
     /** The timeout for one change of the replicated state. The commit's own timeout is much shorter. */
-    public static final Duration CHANGE = Duration.ofSeconds(30);
+    public static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
 
     /** The timeout for a membership change, which may have to copy the whole state to a new member. */
-    public static final Duration MEMBERSHIP = Duration.ofMinutes(5);
+    public static final Duration MEMBERSHIP_TIMEOUT = Duration.ofMinutes(5);
 
     private Await() {}
 
     /**
      * Waits until every reachable node has applied a change, because the operator's next command may go to any of them.
      */
-    public static <T> T everywhere(Cluster cluster, CompletionStage<T> stage) throws ConsoleException {
-        T result = done(stage, CHANGE);
-        everywhere(cluster);
+    public static <T> T appliedEverywhere(Cluster cluster, CompletionStage<T> stage) throws ConsoleException {
+        T result = done(stage, CHANGE_TIMEOUT);
+        appliedEverywhere(cluster);
         return result;
     }
 
     /**
      * Waits, for a bounded time, until the other reachable nodes have applied everything that this node has applied.
      */
-    public static void everywhere(Cluster cluster) throws ConsoleException {
-        done(cluster.tables().everywhere().exceptionally(lost -> null), CHANGE);
+    public static void appliedEverywhere(Cluster cluster) throws ConsoleException {
+        done(cluster.tables().awaitAppliedEverywhere().exceptionally(lost -> null), CHANGE_TIMEOUT);
     }
 
     public static <T> T membership(CompletionStage<T> stage) throws ConsoleException {
-        return done(stage, MEMBERSHIP);
+        return done(stage, MEMBERSHIP_TIMEOUT);
     }
 
     /** Waits for a long-running operation that reports its own progress and always terminates. */
-    public static <T> T end(CompletionStage<T> stage) throws ConsoleException {
+    public static <T> T withoutTimeout(CompletionStage<T> stage) throws ConsoleException {
         return done(stage, Duration.ofDays(365));
     }
 
-    public static <T> T done(CompletionStage<T> stage, Duration most) throws ConsoleException {
-        String late = "the operation may still complete: check \"xmpp cluster status\", then retry the command";
-        return result(stage, most, "no answer within " + most.toSeconds() + " s; " + late, Await::inWords);
+    public static <T> T done(CompletionStage<T> stage, Duration timeout) throws ConsoleException {
+        String timeoutMessage =
+                "the operation may still complete: check \"xmpp cluster status\", then retry the command";
+        return result(
+                stage,
+                timeout,
+                "no answer within " + timeout.toSeconds() + " s; " + timeoutMessage,
+                Await::toConsoleException);
     }
 
     /**
      * Waits for a local component whose exception messages are suitable for operators.
      *
-     * @param late the error message on timeout
+     * @param timeoutMessage the error message on timeout
      */
-    public static <T> T part(CompletionStage<T> stage, Duration most, String late) throws ConsoleException {
-        return result(stage, most, late, cause -> new ConsoleException(Failures.words(cause), cause));
+    public static <T> T local(CompletionStage<T> stage, Duration timeout, String timeoutMessage)
+            throws ConsoleException {
+        return result(stage, timeout, timeoutMessage, cause -> new ConsoleException(Failures.describe(cause), cause));
     }
 
     private static <T> T result(
-            CompletionStage<T> stage, Duration most, String late, Function<Throwable, ConsoleException> inWords)
+            CompletionStage<T> stage,
+            Duration timeout,
+            String timeoutMessage,
+            Function<Throwable, ConsoleException> toConsoleException)
             throws ConsoleException {
         try {
-            return stage.toCompletableFuture().get(most.toMillis(), TimeUnit.MILLISECONDS);
+            return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {
-            throw inWords.apply(Failures.cause(failed));
-        } catch (TimeoutException tooLate) {
-            throw new ConsoleException(Obstacle.BUSY, late, tooLate);
+            throw toConsoleException.apply(Failures.cause(failed));
+        } catch (TimeoutException timedOut) {
+            throw new ConsoleException(ErrorCategory.BUSY, timeoutMessage, timedOut);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new ConsoleException(
-                    Obstacle.BUSY, "this node is shutting down; retry the command after it has restarted", stopping);
+                    ErrorCategory.BUSY,
+                    "this node is shutting down; retry the command after it has restarted",
+                    stopping);
         }
     }
 
-    private static ConsoleException inWords(Throwable failure) {
+    private static ConsoleException toConsoleException(Throwable failure) {
         if (failure instanceof ConsoleException refused) {
             return refused;
         }
         if (failure instanceof StateFullException) {
             return new ConsoleException(
-                    Obstacle.BUSY,
+                    ErrorCategory.BUSY,
                     failure.getMessage() + " (\"xmpp cluster status\" shows the size of the replicated state)",
                     failure);
         }
         if (failure instanceof ClusterUnavailableException) {
             return new ConsoleException(
-                    Obstacle.BUSY,
+                    ErrorCategory.BUSY,
                     failure.getMessage() + " (\"xmpp cluster status\" shows which nodes are up)",
                     failure);
         }
         if (failure instanceof AccountException account) {
-            return new ConsoleException(account.obstacle(), String.valueOf(account.getMessage()), account);
+            return new ConsoleException(account.category(), String.valueOf(account.getMessage()), account);
         }
         if (failure instanceof CallBridgeException callBridge) {
-            return new ConsoleException(callBridge.obstacle(), String.valueOf(callBridge.getMessage()), callBridge);
+            return new ConsoleException(callBridge.category(), String.valueOf(callBridge.getMessage()), callBridge);
         }
         if (failure instanceof MembershipException) {
-            return new ConsoleException(Obstacle.CONFLICT, String.valueOf(failure.getMessage()), failure);
+            return new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(failure.getMessage()), failure);
         }
         return new ConsoleException("internal error (see the node's log for details): " + failure, failure);
     }

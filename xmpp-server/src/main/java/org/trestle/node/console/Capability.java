@@ -13,7 +13,7 @@ public interface Capability extends AutoCloseable {
     String name();
 
     /** Returns the commands of this capability: its static {@link CommandDefinition}s, bound to their handlers. */
-    default List<Verb<?>> verbs() {
+    default List<ConsoleCommand<?>> commands() {
         return List.of();
     }
 
@@ -34,7 +34,7 @@ public interface Capability extends AutoCloseable {
     }
 
     /** Starts the capability if it is enabled on this node. */
-    default void begin() throws ConsoleException {}
+    default void start() throws ConsoleException {}
 
     /** Stops the capability. May be called even if it was never started. */
     @Override

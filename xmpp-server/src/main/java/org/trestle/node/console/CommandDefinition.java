@@ -14,11 +14,16 @@ import org.trestle.node.shell.ConsoleException;
  * @param words the command's name, beginning with the program: {@code xmpp cluster join}
  * @param usage the arguments and options
  * @param summary one line of help
- * @param right the permission that the caller needs
+ * @param permission the permission that the caller needs
  * @param result the fields of the result
  */
 public record CommandDefinition<T, R>(
-        String words, Usage usage, String summary, Verb.Right right, Fields<R> result, Handler<T, R> handler) {
+        String words,
+        Usage usage,
+        String summary,
+        ConsoleCommand.Permission permission,
+        Fields<R> result,
+        Handler<T, R> handler) {
 
     /** Executes a command on an instance; usually an unbound method reference. May block. */
     @FunctionalInterface
@@ -27,38 +32,40 @@ public record CommandDefinition<T, R>(
     }
 
     /** Defines a read-only command. */
-    public static <T, R> CommandDefinition<T, R> look(
+    public static <T, R> CommandDefinition<T, R> readOnly(
             String words, String usage, String summary, Fields<R> result, Handler<T, R> handler) {
-        return new CommandDefinition<>(words, Usage.of(usage), summary, Verb.Right.LOOK, result, handler);
+        return new CommandDefinition<>(
+                words, Usage.of(usage), summary, ConsoleCommand.Permission.LOOK, result, handler);
     }
 
     /** Defines a command that changes something or shows a secret, and returns a structured result. */
     public static <T, R> CommandDefinition<T, R> change(
             String words, String usage, String summary, Fields<R> result, Handler<T, R> handler) {
-        return new CommandDefinition<>(words, Usage.of(usage), summary, Verb.Right.CHANGE, result, handler);
+        return new CommandDefinition<>(
+                words, Usage.of(usage), summary, ConsoleCommand.Permission.CHANGE, result, handler);
     }
 
     /** Defines a command that changes something and returns only a confirmation. */
-    public static <T> CommandDefinition<T, Done> change(
-            String words, String usage, String summary, Handler<T, Done> handler) {
-        return change(words, usage, summary, Done.TOLD, handler);
+    public static <T> CommandDefinition<T, Confirmation> change(
+            String words, String usage, String summary, Handler<T, Confirmation> handler) {
+        return change(words, usage, summary, Confirmation.FIELDS, handler);
     }
 
     /** Returns commands that run on {@code target}, in the order of the definitions. */
-    public static <T> List<Verb<?>> bind(List<CommandDefinition<T, ?>> definitions, T target) {
+    public static <T> List<ConsoleCommand<?>> bind(List<CommandDefinition<T, ?>> definitions, T target) {
         return definitions.stream()
-                .<Verb<?>>map(definition -> definition.boundTo(target))
+                .<ConsoleCommand<?>>map(definition -> definition.boundTo(target))
                 .toList();
     }
 
     /** Returns a command that can be described, but fails when it is run. */
-    public Verb<R> unbound() {
-        return new Verb<>(words, usage, summary, right, result, request -> {
+    public ConsoleCommand<R> unbound() {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> {
             throw new ConsoleException("no node is running");
         });
     }
 
-    private Verb<R> boundTo(T target) {
-        return new Verb<>(words, usage, summary, right, result, request -> handler.run(target, request));
+    private ConsoleCommand<R> boundTo(T target) {
+        return new ConsoleCommand<>(words, usage, summary, permission, result, request -> handler.run(target, request));
     }
 }

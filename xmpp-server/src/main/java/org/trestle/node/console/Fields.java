@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * Describes how a value of type {@code T} is rendered. Each field is declared once, with its JSON name and, if it has
@@ -21,12 +21,12 @@ public final class Fields<T> implements Schema<T> {
     static final String NONE = "none";
 
     private final List<Field<T, ?>> fields;
-    private final @Nullable Function<T, String> words;
+    private final @Nullable Function<T, String> formatter;
     private final ToIntFunction<T> exit;
 
-    private Fields(List<Field<T, ?>> fields, @Nullable Function<T, String> words, ToIntFunction<T> exit) {
+    private Fields(List<Field<T, ?>> fields, @Nullable Function<T, String> formatter, ToIntFunction<T> exit) {
         this.fields = List.copyOf(fields);
-        this.words = words;
+        this.formatter = formatter;
         this.exit = exit;
     }
 
@@ -34,7 +34,7 @@ public final class Fields<T> implements Schema<T> {
     @FunctionalInterface
     public interface Getter<T, V> {
         @Nullable
-        V of(T whole);
+        V of(T source);
     }
 
     /**
@@ -45,8 +45,8 @@ public final class Fields<T> implements Schema<T> {
      */
     private record Field<T, V>(String label, String name, boolean optional, Schema<V> schema, Getter<T, V> getter) {
 
-        void write(JsonGenerator json, T whole) throws IOException {
-            V value = getter.of(whole);
+        void write(JsonGenerator json, T source) throws IOException {
+            V value = getter.of(source);
             if (value != null) {
                 json.writeFieldName(name);
                 schema.write(json, value);
@@ -61,8 +61,8 @@ public final class Fields<T> implements Schema<T> {
             json.writeEndObject();
         }
 
-        List<String> lines(T whole) {
-            V value = getter.of(whole);
+        List<String> lines(T source) {
+            V value = getter.of(source);
             if (value == null) {
                 return label.isEmpty() || optional ? List.of() : List.of(NONE);
             }
@@ -72,7 +72,7 @@ public final class Fields<T> implements Schema<T> {
 
     /** Returns an instance without fields. */
     public static <T> Fields<T> of() {
-        return new Fields<>(List.of(), null, whole -> 0);
+        return new Fields<>(List.of(), null, source -> 0);
     }
 
     /** Adds a field that has its own line in text output. */
@@ -98,17 +98,17 @@ public final class Fields<T> implements Schema<T> {
     private Fields<T> with(Field<T, ?> field) {
         List<Field<T, ?>> more = new ArrayList<>(fields);
         more.add(field);
-        return new Fields<>(more, words, exit);
+        return new Fields<>(more, formatter, exit);
     }
 
     /** Replaces the labelled lines with custom text, in which every line must end with a newline. */
-    public Fields<T> said(Function<T, String> text) {
+    public Fields<T> withText(Function<T, String> text) {
         return new Fields<>(fields, text, exit);
     }
 
     /** Sets the exit code: 0 for success and 1 for failure. Some commands use further codes. */
     public Fields<T> exit(ToIntFunction<T> code) {
-        return new Fields<>(fields, words, code);
+        return new Fields<>(fields, formatter, code);
     }
 
     /**
@@ -118,7 +118,7 @@ public final class Fields<T> implements Schema<T> {
     public static <T> Fields<List<T>> blocks(String name, Fields<T> each, String none) {
         return Fields.<List<T>>of()
                 .with(name, Schema.list(each), all -> all)
-                .said(all -> all.isEmpty()
+                .withText(all -> all.isEmpty()
                         ? none + "\n"
                         : all.stream().map(one -> "***\n" + each.text(one)).collect(Collectors.joining()));
     }
@@ -130,30 +130,30 @@ public final class Fields<T> implements Schema<T> {
             String name, Schema<? super T> each, Function<T, String> line, String none) {
         return Fields.<List<T>>of()
                 .with(name, Schema.list(each), all -> all)
-                .said(all -> all.isEmpty()
+                .withText(all -> all.isEmpty()
                         ? none + "\n"
                         : all.stream().map(one -> line.apply(one) + "\n").collect(Collectors.joining()));
     }
 
     /** Returns the text output; every line ends with a newline. */
-    public String text(T whole) {
-        return words == null ? labelled(whole) : words.apply(whole);
+    public String text(T source) {
+        return formatter == null ? labelled(source) : formatter.apply(source);
     }
 
     /** Formats one line per label, with the colons aligned. */
-    private String labelled(T whole) {
+    private String labelled(T source) {
         int width = fields.stream()
-                .filter(field -> !field.lines(whole).isEmpty())
+                .filter(field -> !field.lines(source).isEmpty())
                 .mapToInt(field -> field.label().length())
                 .max()
                 .orElse(0);
         StringBuilder text = new StringBuilder();
         for (Field<T, ?> field : fields) {
-            for (String line : field.lines(whole)) {
+            for (String line : field.lines(source)) {
                 text.append(field.label())
                         .append(" ".repeat(width - field.label().length()))
                         .append(" : ")
-                        .append(Printable.of(line))
+                        .append(TerminalEscaper.of(line))
                         .append('\n');
             }
         }
@@ -161,15 +161,15 @@ public final class Fields<T> implements Schema<T> {
     }
 
     /** Returns the exit code of a command with this result. */
-    int exitCode(T whole) {
-        return exit.applyAsInt(whole);
+    int exitCode(T source) {
+        return exit.applyAsInt(source);
     }
 
     @Override
-    public void write(JsonGenerator json, T whole) throws IOException {
+    public void write(JsonGenerator json, T source) throws IOException {
         json.writeStartObject();
         for (Field<T, ?> field : fields) {
-            field.write(json, whole);
+            field.write(json, source);
         }
         json.writeEndObject();
     }
@@ -178,9 +178,9 @@ public final class Fields<T> implements Schema<T> {
     public void describe(JsonGenerator json) throws IOException {
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
-        Set<String> told = new HashSet<>(); // a name may have two labels, of which only one is shown at a time
+        Set<String> described = new HashSet<>(); // a name may have two labels, of which only one is shown at a time
         for (Field<T, ?> field : fields) {
-            if (told.add(field.name())) {
+            if (described.add(field.name())) {
                 field.describe(json);
             }
         }

@@ -8,11 +8,12 @@ import java.util.Set;
  *
  * @param layer the layer of the problem; a problem in a lower layer explains problems in higher ones
  * @param stops the functions that fail because of it; empty if everything still works
- * @param words the description, with evidence
- * @param cure the remedy, often a command to run
+ * @param description the description, with evidence
+ * @param remedy the remedy, often a command to run
  * @param mayStop the functions that are attributed to this problem if their credentials are being refused
  */
-public record Finding(Layer layer, Set<Purpose> stops, String words, String cure, Set<Purpose> mayStop) {
+public record Finding(
+        Layer layer, Set<ServerFunction> stops, String description, String remedy, Set<ServerFunction> mayStop) {
 
     /** The layers, from lowest to highest. */
     public enum Layer {
@@ -29,23 +30,23 @@ public record Finding(Layer layer, Set<Purpose> stops, String words, String cure
         NETWORK
     }
 
-    public static final Fields<Finding> TOLD = Fields.<Finding>of()
+    public static final Fields<Finding> FIELDS = Fields.<Finding>of()
             .with("layer", Schema.TEXT, finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
             .with("stops", Schema.list(Schema.TEXT), Finding::stopped)
-            .with("words", Schema.TEXT, Finding::words)
-            .with("cure", Schema.TEXT, Finding::cure);
+            .with("words", Schema.TEXT, Finding::description)
+            .with("cure", Schema.TEXT, Finding::remedy);
 
     public Finding {
         stops = Set.copyOf(stops);
         mayStop = Set.copyOf(mayStop);
     }
 
-    public Finding(Layer layer, Set<Purpose> stops, String words, String cure) {
-        this(layer, stops, words, cure, Set.of());
+    public Finding(Layer layer, Set<ServerFunction> stops, String description, String remedy) {
+        this(layer, stops, description, remedy, Set.of());
     }
 
     /** Returns the JSON names of the functions that fail. */
     public List<String> stopped() {
-        return stops.stream().sorted().map(Purpose::word).toList();
+        return stops.stream().sorted().map(ServerFunction::jsonName).toList();
     }
 }

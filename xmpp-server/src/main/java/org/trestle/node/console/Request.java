@@ -12,9 +12,9 @@ import org.trestle.node.shell.Terminal;
  *
  * @param arguments the positional arguments that follow the command's name
  * @param options the value of each option; empty for a flag
- * @param whole whether the caller is a program that reads the output only when it is complete
+ * @param batch whether the caller is a program that reads the output only when it is complete
  */
-public record Request(List<String> arguments, Map<String, String> options, Terminal terminal, boolean whole) {
+public record Request(List<String> arguments, Map<String, String> options, Terminal terminal, boolean batch) {
 
     /** Creates a request from a program. */
     public Request(List<String> arguments, Map<String, String> options, Terminal terminal) {
@@ -58,31 +58,33 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
 
     /**
      * Returns a secret. A value supplied with the request takes precedence. Otherwise the secret is read from the file
-     * that {@code option} names ({@code -} is standard input, see {@link SecretLine}), or else prompted for, with
-     * confirmation if {@code twice} is set.
+     * that {@code option} names ({@code -} is standard input, see {@link SecretFileParser}), or else prompted for, with
+     * confirmation if {@code confirm} is set.
      */
-    public String secret(String option, String what, boolean twice) throws IOException, ConsoleException {
-        String given = terminal.given(option);
+    public String secret(String option, String secretName, boolean confirm) throws IOException, ConsoleException {
+        String given = terminal.suppliedSecret(option);
         String file = option(option);
         if (file != null && given == null) {
-            return SecretLine.of(terminal.file(file), what, file.equals("-") ? "standard input" : file);
+            return SecretFileParser.of(terminal.file(file), secretName, file.equals("-") ? "standard input" : file);
         }
-        String first = given == null ? ask("Enter " + what + ": ", option, what) : given;
+        String first = given == null ? promptFor("Enter " + secretName + ": ", option, secretName) : given;
         if (first.isEmpty()) {
-            throw new ConsoleException("the " + what + " is empty; nothing was changed");
+            throw new ConsoleException("the " + secretName + " is empty; nothing was changed");
         }
-        if (twice && given == null && !first.equals(ask("Enter " + what + " again: ", option, what))) {
+        if (confirm
+                && given == null
+                && !first.equals(promptFor("Enter " + secretName + " again: ", option, secretName))) {
             throw new ConsoleException("the two entries do not match; nothing was changed");
         }
         return first;
     }
 
-    private String ask(String prompt, String option, String what) throws IOException, ConsoleException {
+    private String promptFor(String prompt, String option, String secretName) throws IOException, ConsoleException {
         try {
             return terminal.secret(prompt);
         } catch (ConsoleException refused) {
             throw new ConsoleException(
-                    refused.getMessage() + " (" + option + " FILE reads the " + what + " from a file, " + option
+                    refused.getMessage() + " (" + option + " FILE reads the " + secretName + " from a file, " + option
                             + " - from standard input)",
                     refused);
         }

@@ -20,12 +20,12 @@ public interface Schema<V> {
         return List.of(value.toString());
     }
 
-    Schema<Object> TEXT = leaf("string", (json, value) -> json.writeString(value.toString()));
-    Schema<Number> NUMBER = leaf("integer", (json, value) -> json.writeNumber(value.longValue()));
-    Schema<Boolean> FLAG = leaf("boolean", JsonGenerator::writeBoolean);
+    Schema<Object> TEXT = scalar("string", (json, value) -> json.writeString(value.toString()));
+    Schema<Number> NUMBER = scalar("integer", (json, value) -> json.writeNumber(value.longValue()));
+    Schema<Boolean> FLAG = scalar("boolean", JsonGenerator::writeBoolean);
 
     /** Returns the schema of a number that has a custom text form. */
-    static Schema<Integer> numberAs(IntFunction<String> words) {
+    static Schema<Integer> numberAs(IntFunction<String> formatter) {
         return new Schema<>() {
             @Override
             public void write(JsonGenerator json, Integer value) throws IOException {
@@ -39,14 +39,14 @@ public interface Schema<V> {
 
             @Override
             public List<String> lines(Integer value) {
-                return List.of(words.apply(value));
+                return List.of(formatter.apply(value));
             }
         };
     }
 
     /** Returns the schema of a list whose elements share one line of text. */
     static <V> Schema<Collection<? extends V>> list(Schema<V> each) {
-        return new Several<>(each) {
+        return new ArraySchema<>(each) {
             @Override
             public List<String> lines(Collection<? extends V> value) {
                 return value.isEmpty()
@@ -59,7 +59,7 @@ public interface Schema<V> {
 
     /** Returns the schema of a list with one line of text per element. */
     static <V> Schema<Collection<? extends V>> column(Schema<V> each) {
-        return new Several<>(each) {
+        return new ArraySchema<>(each) {
             @Override
             public List<String> lines(Collection<? extends V> value) {
                 return value.isEmpty()
@@ -98,7 +98,7 @@ public interface Schema<V> {
         void write(JsonGenerator json, V value) throws IOException;
     }
 
-    private static <V> Schema<V> leaf(String type, Writer<V> writer) {
+    private static <V> Schema<V> scalar(String type, Writer<V> writer) {
         return new Schema<>() {
             @Override
             public void write(JsonGenerator json, V value) throws IOException {
@@ -113,10 +113,10 @@ public interface Schema<V> {
     }
 
     /** The schema of a JSON array. */
-    abstract class Several<V> implements Schema<Collection<? extends V>> {
+    abstract class ArraySchema<V> implements Schema<Collection<? extends V>> {
         private final Schema<V> each;
 
-        Several(Schema<V> each) {
+        ArraySchema(Schema<V> each) {
             this.each = each;
         }
 

@@ -11,30 +11,30 @@ import org.trestle.node.shell.ConsoleException;
 
 /** Suggests what may follow the words that a user has typed, for completion and inline help. */
 public final class Suggestions {
-    private final CommandWords commands;
+    private final CommandMatcher commands;
     private final Values values;
 
     /** Supplies the values that an argument can currently have; empty if they are unknown. */
     @FunctionalInterface
     public interface Values {
-        List<String> of(Verb<?> verb, Usage.Parameter parameter);
+        List<String> of(ConsoleCommand<?> command, Usage.Parameter parameter);
     }
 
     /**
      * One suggestion.
      *
      * @param word the text to insert; null if {@code shown} is only a placeholder
-     * @param words the description
+     * @param description the description
      */
-    public record Suggestion(@Nullable String word, String shown, String words) {
-        private static Suggestion of(String word, String words) {
-            return new Suggestion(word, word, words);
+    public record Suggestion(@Nullable String word, String shown, String description) {
+        private static Suggestion of(String word, String description) {
+            return new Suggestion(word, word, description);
         }
     }
 
-    /** Creates suggestions for {@code verbs}, the commands that the user may run. */
-    public Suggestions(List<Verb<?>> verbs, Values values) {
-        this.commands = new CommandWords(verbs);
+    /** Creates suggestions for {@code available}, the commands that the user may run. */
+    public Suggestions(List<ConsoleCommand<?>> available, Values values) {
+        this.commands = new CommandMatcher(available);
         this.values = values;
     }
 
@@ -46,7 +46,7 @@ public final class Suggestions {
     public List<Suggestion> next(List<String> before, String start) {
         List<String> typed;
         try {
-            typed = commands.inFull(before);
+            typed = commands.expandAbbreviations(before);
         } catch (ConsoleException ambiguous) {
             return List.of(new Suggestion(null, "", String.valueOf(ambiguous.getMessage())));
         }
@@ -56,22 +56,22 @@ public final class Suggestions {
             path.add(word);
             found.add(Suggestion.of(word, summary(path)));
         }
-        Verb<?> verb = commands.find(typed);
-        if (verb != null) {
-            List<String> rest = typed.subList(verb.path().size(), typed.size());
-            arguments(verb, rest, found);
-            options(verb, rest, found);
+        ConsoleCommand<?> command = commands.find(typed);
+        if (command != null) {
+            List<String> rest = typed.subList(command.path().size(), typed.size());
+            arguments(command, rest, found);
+            options(command, rest, found);
         }
         Predicate<String> begins = word -> word.toLowerCase(Locale.ROOT).startsWith(start.toLowerCase(Locale.ROOT));
         found.removeIf(each -> each.word() == null ? !start.isEmpty() : !begins.test(each.word()));
-        if (verb != null && start.isEmpty() && verb.usage().missing(positional(verb, typed)) == null) {
-            found.add(new Suggestion(null, "Enter", verb.summary()));
+        if (command != null && start.isEmpty() && command.usage().missing(positional(command, typed)) == null) {
+            found.add(new Suggestion(null, "Enter", command.summary()));
         }
         return found;
     }
 
     private String summary(List<String> path) {
-        List<Verb<?>> under = commands.under(path);
+        List<ConsoleCommand<?>> under = commands.under(path);
         if (under.size() == 1 && under.get(0).path().size() == path.size()) {
             return under.get(0).summary();
         }
@@ -79,10 +79,10 @@ public final class Suggestions {
         return under.get(0).path().size() == path.size() ? under.get(0).summary() + "; also " + families : families;
     }
 
-    private static int positional(Verb<?> verb, List<String> typed) {
+    private static int positional(ConsoleCommand<?> command, List<String> typed) {
         int count = 0;
-        for (int i = verb.path().size(); i < typed.size(); i++) {
-            Usage.Parameter option = verb.usage().option(typed.get(i));
+        for (int i = command.path().size(); i < typed.size(); i++) {
+            Usage.Parameter option = command.usage().option(typed.get(i));
             if (option != null && option.type() != Usage.Type.FLAG) {
                 i++;
             } else if (option == null && !typed.get(i).startsWith("--")) {
@@ -92,14 +92,14 @@ public final class Suggestions {
         return count;
     }
 
-    private void arguments(Verb<?> verb, List<String> rest, List<Suggestion> found) {
-        Usage.Parameter option = rest.isEmpty() ? null : verb.usage().option(rest.get(rest.size() - 1));
+    private void arguments(ConsoleCommand<?> command, List<String> rest, List<Suggestion> found) {
+        Usage.Parameter option = rest.isEmpty() ? null : command.usage().option(rest.get(rest.size() - 1));
         Usage.Parameter wanted = option != null && option.type() != Usage.Type.FLAG ? option : null;
         if (wanted == null) {
-            List<Usage.Parameter> all = verb.usage().arguments();
-            List<String> typed = new ArrayList<>(verb.path());
+            List<Usage.Parameter> all = command.usage().arguments();
+            List<String> typed = new ArrayList<>(command.path());
             typed.addAll(rest);
-            int at = positional(verb, typed);
+            int at = positional(command, typed);
             if (at < all.size()) {
                 wanted = all.get(at);
             } else if (!all.isEmpty() && all.get(all.size() - 1).repeated()) {
@@ -108,22 +108,22 @@ public final class Suggestions {
                 return;
             }
         }
-        if (!wanted.words().isEmpty()) {
-            wanted.words().forEach(word -> found.add(Suggestion.of(word, "")));
+        if (!wanted.choices().isEmpty()) {
+            wanted.choices().forEach(word -> found.add(Suggestion.of(word, "")));
             return;
         }
         String shown = wanted.name().startsWith("--") ? wanted.type().name() : "<" + wanted.name() + ">";
-        found.add(new Suggestion(null, shown, verb.summary()));
-        values.of(verb, wanted).forEach(value -> found.add(Suggestion.of(value, "")));
+        found.add(new Suggestion(null, shown, command.summary()));
+        values.of(command, wanted).forEach(value -> found.add(Suggestion.of(value, "")));
     }
 
-    private static void options(Verb<?> verb, List<String> rest, List<Suggestion> found) {
+    private static void options(ConsoleCommand<?> command, List<String> rest, List<Suggestion> found) {
         Map<String, String> options = new TreeMap<>();
-        for (Usage.Parameter option : verb.usage().options()) {
+        for (Usage.Parameter option : command.usage().options()) {
             options.put(option.name(), option.type() == Usage.Type.FLAG ? "" : "needs a value");
         }
         options.put("--json", "prints the result as JSON");
         options.keySet().removeAll(rest);
-        options.forEach((name, words) -> found.add(Suggestion.of(name, words)));
+        options.forEach((name, description) -> found.add(Suggestion.of(name, description)));
     }
 }

@@ -50,10 +50,10 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
      * An argument or an option.
      *
      * @param name the name without brackets; an option's name begins with two hyphens
-     * @param words the allowed values; empty if any value is allowed
+     * @param choices the allowed values; empty if any value is allowed
      */
-    public record Parameter(String name, Type type, boolean required, boolean repeated, List<String> words) {
-        static final Fields<Parameter> TOLD = Fields.<Parameter>of()
+    public record Parameter(String name, Type type, boolean required, boolean repeated, List<String> choices) {
+        static final Fields<Parameter> FIELDS = Fields.<Parameter>of()
                 .with("name", Schema.TEXT, Parameter::name)
                 .with("type", Schema.TEXT, parameter -> parameter.type().name().toLowerCase(Locale.ROOT))
                 .with("required", Schema.FLAG, Parameter::required)
@@ -61,7 +61,7 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                 .optional(
                         "words",
                         Schema.list(Schema.TEXT),
-                        parameter -> parameter.words().isEmpty() ? null : parameter.words());
+                        parameter -> parameter.choices().isEmpty() ? null : parameter.choices());
 
         /**
          * Returns the field name in the HTTP API, which is the parameter's name without leading hyphens. A choice of
@@ -69,15 +69,15 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
          * holds the secret itself.
          */
         public String field() {
-            if (!words.isEmpty()) {
+            if (!choices.isEmpty()) {
                 return "value";
             }
             return isSecret() ? name.substring(2, name.length() - "-file".length()) : name.replaceFirst("^--", "");
         }
 
         /** Normalizes the case of a value that matches one of the allowed words. */
-        String meant(String typed) {
-            return words.stream().filter(typed::equalsIgnoreCase).findFirst().orElse(typed);
+        String normalize(String typed) {
+            return choices.stream().filter(typed::equalsIgnoreCase).findFirst().orElse(typed);
         }
 
         /** Returns whether this is an option that names a file containing a secret. */
@@ -98,9 +98,9 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                 continue;
             }
             String name = part.group("name");
-            List<String> words = name.contains("|") ? List.of(name.split("\\|")) : List.of();
+            List<String> choices = name.contains("|") ? List.of(name.split("\\|")) : List.of();
             arguments.add(new Parameter(
-                    name, Type.of(name), part.group("optional") == null, part.group("more") != null, words));
+                    name, Type.of(name), part.group("optional") == null, part.group("more") != null, choices));
         }
         return new Usage(text, List.copyOf(arguments), List.copyOf(options));
     }
@@ -119,17 +119,17 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
     }
 
     /** Returns the maximum number of arguments. */
-    public int most() {
+    public int maxArguments() {
         return arguments.stream().anyMatch(Parameter::repeated) ? Integer.MAX_VALUE : arguments.size();
     }
 
     /** Normalizes the argument at this position. */
-    String meant(int index, String typed) {
-        return index < arguments.size() ? arguments.get(index).meant(typed) : typed;
+    String normalize(int index, String typed) {
+        return index < arguments.size() ? arguments.get(index).normalize(typed) : typed;
     }
 
     /** Returns whether the option's value may be omitted. */
-    boolean standsAlone(String option) {
+    boolean hasOptionalValue(String option) {
         return text.contains("[" + option + " [");
     }
 
@@ -143,17 +143,17 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
     }
 
     /** Returns whether this usage accepts every command line that {@code other} accepts. */
-    public boolean takes(String other) {
+    public boolean acceptsAllOf(String other) {
         Usage before = of(other);
-        return missing(before.least()) == null
-                && before.most() <= most()
+        return missing(before.minArguments()) == null
+                && before.maxArguments() <= maxArguments()
                 && before.options.stream()
                         .allMatch(option -> options.stream()
-                                .anyMatch(ours -> ours.name().equals(option.name())
-                                        && (ours.type() == Type.FLAG) == (option.type() == Type.FLAG)));
+                                .anyMatch(own -> own.name().equals(option.name())
+                                        && (own.type() == Type.FLAG) == (option.type() == Type.FLAG)));
     }
 
-    private int least() {
+    private int minArguments() {
         return (int) arguments.stream().filter(Parameter::required).count();
     }
 }

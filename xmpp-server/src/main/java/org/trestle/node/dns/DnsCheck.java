@@ -16,19 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.Purpose;
-import org.trestle.node.dns.Publication.Site;
-import org.trestle.node.people.Everyone;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.node.sessions.ClusterQuery;
 
 /** Checks the DNS records of this service from every node, because each host's resolvers may give different answers. */
 public final class DnsCheck {
     private static final Logger log = LoggerFactory.getLogger(DnsCheck.class);
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final String SUBJECT = "dns.check";
 
-    private final Sites sites;
-    private final Resolver resolver;
-    private final Everyone everyone;
+    private final ClusterTopologySource sites;
+    private final DnsResolver resolver;
+    private final ClusterQuery everyone;
     private final Executor executor;
 
     /**
@@ -36,30 +36,30 @@ public final class DnsCheck {
      *
      * @param nodes the nodes that reported it
      */
-    record Seen(Finding finding, List<String> nodes) {}
+    record ObservedFinding(Finding finding, List<String> nodes) {}
 
     /**
      * The findings of all nodes.
      *
-     * @param asked the names of the nodes that answered
-     * @param silent the names of the nodes that did not answer
+     * @param answered the names of the nodes that answered
+     * @param unreachable the names of the nodes that did not answer
      */
-    record Report(List<Seen> seen, List<String> asked, List<String> silent) {
-        boolean isRight() {
-            return seen.isEmpty() && !asked.isEmpty();
+    record Report(List<ObservedFinding> seen, List<String> answered, List<String> unreachable) {
+        boolean isOk() {
+            return seen.isEmpty() && !answered.isEmpty();
         }
     }
 
     /** @param executor runs the blocking lookups */
-    public DnsCheck(Sites sites, Resolver resolver, Everyone everyone, Executor executor) {
+    public DnsCheck(ClusterTopologySource sites, DnsResolver resolver, ClusterQuery everyone, Executor executor) {
         this.sites = sites;
         this.resolver = resolver;
         this.everyone = everyone;
         this.executor = executor;
-        everyone.answer(
+        everyone.register(
                 SUBJECT,
-                question -> here().thenApply(
-                                found -> found.stream().map(DnsCheck::row).toList())
+                question -> checkLocally()
+                        .thenApply(found -> found.stream().map(DnsCheck::row).toList())
                         .whenComplete((rows, failed) -> {
                             if (failed != null) {
                                 log.warn("DNS could not be checked: {}", failed.toString());
@@ -68,7 +68,7 @@ public final class DnsCheck {
     }
 
     /** Checks the records through this node's resolvers. */
-    public CompletionStage<List<Finding>> here() {
+    public CompletionStage<List<Finding>> checkLocally() {
         try {
             return CompletableFuture.supplyAsync(sites::now, executor)
                     .thenCompose(site -> site == null ? CompletableFuture.completedFuture(List.of()) : found(site));
@@ -77,15 +77,16 @@ public final class DnsCheck {
         }
     }
 
-    private CompletionStage<List<Finding>> found(Site site) {
-        return Survey.of(resolver, Publication.wanted(site))
+    private CompletionStage<List<Finding>> found(ClusterTopology site) {
+        return DnsSurvey.of(resolver, ExpectedRecords.services(site))
                 .thenApplyAsync(
-                        survey -> Lint.findings(survey, Publication.lines(site), Sites.addresses(site, resolver)),
+                        survey -> DnsLinter.findings(
+                                survey, ExpectedRecords.lines(site), ClusterTopologySource.addresses(site, resolver)),
                         executor);
     }
 
-    CompletionStage<Report> everywhere() {
-        return everyone.ask(SUBJECT).thenApply(answers -> {
+    CompletionStage<Report> checkAllNodes() {
+        return everyone.query(SUBJECT).thenApply(answers -> {
             Map<Finding, List<String>> seen = new LinkedHashMap<>();
             answers.rows()
                     .forEach((node, rows) -> rows.stream()
@@ -94,25 +95,26 @@ public final class DnsCheck {
                                     .add(node)));
             return new Report(
                     seen.entrySet().stream()
-                            .map(entry -> new Seen(entry.getKey(), entry.getValue()))
+                            .map(entry -> new ObservedFinding(entry.getKey(), entry.getValue()))
                             .toList(),
                     List.copyOf(answers.rows().keySet()),
-                    answers.silent());
+                    answers.unresponsive());
         });
     }
 
     private static List<String> row(Finding finding) {
         String stops = String.join(
-                " ", finding.stops().stream().sorted().map(Purpose::word).toList());
-        return List.of(stops, finding.words(), finding.cure());
+                " ",
+                finding.stops().stream().sorted().map(ServerFunction::jsonName).toList());
+        return List.of(stops, finding.description(), finding.remedy());
     }
 
     /** Decodes a finding and ignores affected purposes that only a later version knows. */
     private static Finding finding(List<String> row) {
         Set<String> words = Set.of(row.get(0).split(" "));
-        Set<Purpose> stops = EnumSet.noneOf(Purpose.class);
-        Arrays.stream(Purpose.values())
-                .filter(purpose -> words.contains(purpose.word()))
+        Set<ServerFunction> stops = EnumSet.noneOf(ServerFunction.class);
+        Arrays.stream(ServerFunction.values())
+                .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
         return new Finding(Layer.NAMES, stops, row.get(1), row.get(2));
     }

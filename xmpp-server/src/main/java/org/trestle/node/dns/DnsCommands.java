@@ -12,26 +12,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.Purpose;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.dns.DnsCheck.ObservedFinding;
 import org.trestle.node.dns.DnsCheck.Report;
-import org.trestle.node.dns.DnsCheck.Seen;
-import org.trestle.node.dns.Publication.Line;
-import org.trestle.node.dns.Publication.Site;
+import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.node.dns.ExpectedRecords.ZoneRecord;
 import org.trestle.node.settings.DnsState;
 import org.trestle.node.settings.DnsState.Zone;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.SRVRecord;
@@ -45,10 +45,10 @@ public final class DnsCommands implements Capability {
     private static final String DOMAIN_AND_SERVER = "<domain> <server-ip>";
 
     /** @param machine the host's resolvers, which are used where no forward zone applies */
-    private record Shown(DnsState state, List<String> machine) {}
+    private record DnsSettings(DnsState state, List<String> machine) {}
 
-    private static final Fields<Shown> SHOWN = Fields.<Shown>of()
-            .with("Resolvers of the machine", "resolvers", Schema.list(Schema.TEXT), Shown::machine)
+    private static final Fields<DnsSettings> SETTINGS = Fields.<DnsSettings>of()
+            .with("Resolvers of the machine", "resolvers", Schema.list(Schema.TEXT), DnsSettings::machine)
             .with(
                     "Forward zones",
                     "forwardZones",
@@ -69,36 +69,37 @@ public final class DnsCommands implements Capability {
             .with("data", Schema.TEXT, Record::rdataToString);
 
     private static final Fields<List<Record>> RECORDS =
-            Fields.lines("records", RECORD, record -> Printable.of(RecordLine.words(record)), "nothing");
+            Fields.lines("records", RECORD, record -> TerminalEscaper.of(ZoneRecordFormat.format(record)), "nothing");
 
-    private record Expected(List<Line> lines, String browsers) {}
+    private record Expected(List<ZoneRecord> lines, String browsers) {}
 
-    private static final Fields<Line> LINE = Fields.<Line>of()
-            .with("name", Schema.TEXT, Line::owner)
-            .with("type", Schema.TEXT, Line::type)
-            .with("seconds", Schema.NUMBER, line -> Publication.SECONDS)
-            .with("data", Schema.TEXT, Line::data);
+    private static final Fields<ZoneRecord> LINE = Fields.<ZoneRecord>of()
+            .with("name", Schema.TEXT, ZoneRecord::owner)
+            .with("type", Schema.TEXT, ZoneRecord::type)
+            .with("seconds", Schema.NUMBER, line -> ExpectedRecords.TTL_SECONDS)
+            .with("data", Schema.TEXT, ZoneRecord::data);
 
     private static final Fields<Expected> EXPECTED = Fields.<Expected>of()
             .with("records", Schema.list(LINE), Expected::lines)
             .with("browsers", Schema.TEXT, Expected::browsers)
-            .said(expected -> expected.lines().stream().map(line -> line + "\n").collect(Collectors.joining()) + "; "
-                    + expected.browsers() + "\n");
+            .withText(expected ->
+                    expected.lines().stream().map(line -> line + "\n").collect(Collectors.joining()) + "; "
+                            + expected.browsers() + "\n");
 
-    private static final Fields<Seen> SEEN = Fields.<Seen>of()
+    private static final Fields<ObservedFinding> SEEN = Fields.<ObservedFinding>of()
             .with("stops", Schema.list(Schema.TEXT), seen -> seen.finding().stopped())
-            .with("words", Schema.TEXT, seen -> seen.finding().words())
-            .with("cure", Schema.TEXT, seen -> seen.finding().cure())
-            .with("nodes", Schema.list(Schema.TEXT), Seen::nodes);
+            .with("words", Schema.TEXT, seen -> seen.finding().description())
+            .with("cure", Schema.TEXT, seen -> seen.finding().remedy())
+            .with("nodes", Schema.list(Schema.TEXT), ObservedFinding::nodes);
 
     private static final Fields<Report> REPORT = Fields.<Report>of()
-            .with("success", Schema.FLAG, Report::isRight)
+            .with("success", Schema.FLAG, Report::isOk)
             .with("findings", Schema.list(SEEN), Report::seen)
-            .with("silentNodes", Schema.list(Schema.TEXT), Report::silent)
-            .said(DnsCommands::text)
-            .exit(report -> report.isRight() ? 0 : 1);
+            .with("silentNodes", Schema.list(Schema.TEXT), Report::unreachable)
+            .withText(DnsCommands::text)
+            .exit(report -> report.isOk() ? 0 : 1);
 
-    private final Parts with;
+    private final Dependencies dependencies;
     private final SecureRandom random = new SecureRandom();
 
     /**
@@ -106,11 +107,15 @@ public final class DnsCommands implements Capability {
      *
      * @param connected whether call bridges are configured and all of them are connected
      */
-    public record Parts(
-            NodeChanges changes, Resolver resolver, Sites sites, DnsCheck check, BooleanSupplier connected) {}
+    public record Dependencies(
+            NodeStateManager changes,
+            DnsResolver resolver,
+            ClusterTopologySource sites,
+            DnsCheck check,
+            BooleanSupplier connected) {}
 
-    public DnsCommands(Parts with) {
-        this.with = with;
+    public DnsCommands(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -119,31 +124,32 @@ public final class DnsCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<DnsCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "dns",
                         "",
                         "shows this node's DNS resolvers, forward zones and local records",
-                        SHOWN,
+                        SETTINGS,
                         (commands, request) -> commands.show()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "dns expected",
                         "",
                         "prints the DNS records that the domain's zone needs",
                         EXPECTED,
                         (commands, request) -> commands.expected()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "dns check",
                         "",
                         "queries every resolver of every node and reports wrong or stale records",
                         REPORT,
-                        (commands, request) -> Await.done(commands.with.check().everywhere(), DnsCheck.PATIENCE)),
-                CommandDefinition.look(
+                        (commands, request) ->
+                                Await.done(commands.dependencies.check().checkAllNodes(), DnsCheck.TIMEOUT)),
+                CommandDefinition.readOnly(
                         "dns lookup",
                         "<a|aaaa|srv> <name>",
                         "resolves a name as this node does; srv lists the targets in an order that clients "
@@ -180,69 +186,72 @@ public final class DnsCommands implements Capability {
      */
     @Override
     public List<Finding> findings() throws ConsoleException {
-        List<Finding> found = Await.done(with.check().here().toCompletableFuture(), DnsCheck.PATIENCE);
-        boolean connected = with.connected().getAsBoolean();
+        List<Finding> found = Await.done(dependencies.check().checkLocally().toCompletableFuture(), DnsCheck.TIMEOUT);
+        boolean connected = dependencies.connected().getAsBoolean();
         return found.stream()
-                .map(finding -> connected && finding.stops().equals(Set.of(Purpose.BRIDGES))
+                .map(finding -> connected && finding.stops().equals(Set.of(ServerFunction.BRIDGES))
                         ? new Finding(
                                 finding.layer(),
                                 Set.of(),
-                                finding.words()
+                                finding.description()
                                         + "; the connected call bridges use a single address and cannot fail over",
-                                finding.cure())
+                                finding.remedy())
                         : finding)
                 .toList();
     }
 
-    private Shown show() {
-        return new Shown(
-                with.changes().now().dns(),
-                with.resolver().ofMachine().stream().map(Server::words).toList());
+    private DnsSettings show() {
+        return new DnsSettings(
+                dependencies.changes().current().dns(),
+                dependencies.resolver().systemResolvers().stream()
+                        .map(ResolverAddress::format)
+                        .toList());
     }
 
-    private Site site() throws ConsoleException {
-        Site site = with.sites().now();
+    private ClusterTopology site() throws ConsoleException {
+        ClusterTopology site = dependencies.sites().now();
         if (site == null) {
-            throw new ConsoleException(Obstacle.CONFLICT, "there is no domain yet; type \"xmpp domain <domain-name>\"");
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "there is no domain yet; type \"xmpp domain <domain-name>\"");
         }
         return site;
     }
 
     private Expected expected() throws ConsoleException {
-        Site site = site();
+        ClusterTopology site = site();
         String domain = site.domains().get(0);
         String browsers = site.webPort() == 0
                 ? "browsers find nothing: HTTPS is switched off (trestle.listen.web)"
                 : "browsers request https://" + domain
                         + "/.well-known/host-meta: configure the web server there to forward it to port "
                         + site.webPort() + " of the nodes";
-        return new Expected(Publication.lines(site), browsers);
+        return new Expected(ExpectedRecords.lines(site), browsers);
     }
 
     private static String text(Report report) {
         StringBuilder text = new StringBuilder();
-        for (Seen seen : report.seen()) {
+        for (ObservedFinding seen : report.seen()) {
             Finding finding = seen.finding();
             text.append(finding.stops().isEmpty() ? "WARNING: " : "FAILURE: ")
-                    .append(Printable.of(finding.words()))
+                    .append(TerminalEscaper.of(finding.description()))
                     .append(" (seen from ")
                     .append(String.join(", ", seen.nodes()))
                     .append(")\n");
-            finding.cure()
+            finding.remedy()
                     .lines()
-                    .forEach(
-                            line -> text.append("  ").append(Printable.of(line)).append('\n'));
+                    .forEach(line ->
+                            text.append("  ").append(TerminalEscaper.of(line)).append('\n'));
         }
-        if (report.isRight()) {
+        if (report.isOk()) {
             text.append("SUCCESS: clients and call bridges find this server, whichever resolver they ask\n");
         }
-        report.silent().forEach(node -> text.append(node).append(" did not answer\n"));
+        report.unreachable().forEach(node -> text.append(node).append(" did not answer\n"));
         return text.toString();
     }
 
-    private Done flush() {
-        with.resolver().flush();
-        return Done.of(
+    private Confirmation flush() {
+        dependencies.resolver().flush();
+        return Confirmation.of(
                 "cleared this node's DNS cache; resolvers on other hosts may still cache answers " + "(\"dns check\")");
     }
 
@@ -268,7 +277,7 @@ public final class DnsCommands implements Capability {
             case "srv" -> Type.SRV;
             default -> throw new ConsoleException("\"" + request.argument(0) + "\" is not one of a, aaaa and srv");
         };
-        List<Record> found = found(name, type, with.resolver().lookup(name, type));
+        List<Record> found = found(name, type, dependencies.resolver().lookup(name, type));
         return type == Type.SRV
                 ? List.copyOf(
                         SrvOrder.of(found.stream().map(SRVRecord.class::cast).toList(), random))
@@ -276,73 +285,75 @@ public final class DnsCommands implements Capability {
     }
 
     private List<Record> found(Name name, int type, CompletionStage<List<Record>> answer) throws ConsoleException {
-        String asked = with.resolver().servers(name).stream().map(Server::words).collect(Collectors.joining(", "));
-        String what = Reply.words(name) + " has no " + Type.string(type) + " record";
+        String asked = dependencies.resolver().servers(name).stream()
+                .map(ResolverAddress::format)
+                .collect(Collectors.joining(", "));
+        String what = DnsReply.describe(name) + " has no " + Type.string(type) + " record";
         try {
-            List<Record> found = answer.toCompletableFuture().get(DnsCheck.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            List<Record> found = answer.toCompletableFuture().get(DnsCheck.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (!found.isEmpty()) {
                 return found;
             }
-            throw new ConsoleException(Obstacle.MISSING, what + ", according to " + asked);
+            throw new ConsoleException(ErrorCategory.MISSING, what + ", according to " + asked);
         } catch (ExecutionException nothing) {
             if (nothing.getCause() instanceof NoSuchDomainException) {
                 throw new ConsoleException(
-                        Obstacle.MISSING,
-                        "there is no name " + Reply.words(name) + " (NXDOMAIN), according to " + asked,
+                        ErrorCategory.MISSING,
+                        "there is no name " + DnsReply.describe(name) + " (NXDOMAIN), according to " + asked,
                         nothing);
             }
             if (nothing.getCause() instanceof NoSuchRRSetException) {
-                throw new ConsoleException(Obstacle.MISSING, what + ", according to " + asked, nothing);
+                throw new ConsoleException(ErrorCategory.MISSING, what + ", according to " + asked, nothing);
             }
             throw unanswered(name, asked, nothing);
         } catch (TimeoutException silence) {
             throw unanswered(name, asked, silence);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
-            throw new ConsoleException(Obstacle.BUSY, "this node is stopping", stopping);
+            throw new ConsoleException(ErrorCategory.BUSY, "this node is stopping", stopping);
         }
     }
 
     private static ConsoleException unanswered(Name name, String asked, Exception cause) {
         return new ConsoleException(
-                Obstacle.BUSY,
-                "cannot resolve " + Reply.words(name) + ": no usable answer from " + asked
+                ErrorCategory.BUSY,
+                "cannot resolve " + DnsReply.describe(name) + ": no usable answer from " + asked
                         + "; \"dns\" shows the configured resolvers",
                 cause);
     }
 
-    private Done zone(Request request, boolean add) throws ConsoleException {
+    private Confirmation zone(Request request, boolean add) throws ConsoleException {
         Name name = named(request.argument(0));
         if (add && name.isWild()) {
-            String parent = Reply.words(new Name(name, 1));
+            String parent = DnsReply.describe(new Name(name, 1));
             throw new ConsoleException("type \"" + parent + "\" for all names" + (parent.equals(".") ? "" : " in it")
                     + "; nothing was changed");
         }
         String domain = name.toString().toLowerCase(Locale.ROOT);
-        InetSocketAddress server = Server.of(request.argument(1));
-        String asked = Server.words(server);
-        Zone zone = with.changes().now().dns().zones().stream()
+        InetSocketAddress server = ResolverAddress.of(request.argument(1));
+        String asked = ResolverAddress.format(server);
+        Zone zone = dependencies.changes().current().dns().zones().stream()
                 .filter(each ->
                         each.domain().equalsIgnoreCase(domain) && each.server().equals(asked))
                 .findFirst()
                 .orElse(new Zone(domain, asked));
         change(
                 add,
-                with.changes().now().dns().zones().contains(zone),
+                dependencies.changes().current().dns().zones().contains(zone),
                 "forwardzone",
                 state -> add ? state.with(zone) : state.without(zone));
-        String whose = domain.equals(".") ? "all names" : "names in " + Reply.words(domain);
-        return Done.of(
-                add ? whose + " are resolved by " + zone.server() : zone.server() + " no longer resolves " + whose);
+        String scope = domain.equals(".") ? "all names" : "names in " + DnsReply.describe(domain);
+        return Confirmation.of(
+                add ? scope + " are resolved by " + zone.server() : zone.server() + " no longer resolves " + scope);
     }
 
-    private Done record(Request request, boolean add) throws ConsoleException {
-        Record typed = RecordLine.of(String.join(" ", request.arguments()));
+    private Confirmation record(Request request, boolean add) throws ConsoleException {
+        Record typed = ZoneRecordFormat.of(String.join(" ", request.arguments()));
         // Record equality ignores the TTL and the spelling of names.
-        List<String> same = with.changes().now().dns().records().stream()
-                .filter(line -> RecordLine.known(line).equals(typed))
+        List<String> same = dependencies.changes().current().dns().records().stream()
+                .filter(line -> ZoneRecordFormat.parseStored(line).equals(typed))
                 .toList();
-        String line = RecordLine.words(typed);
+        String line = ZoneRecordFormat.format(typed);
         change(add, !same.isEmpty(), "rr", state -> {
             DnsState others = state;
             for (String each : same) {
@@ -350,21 +361,25 @@ public final class DnsCommands implements Capability {
             }
             return add ? others.with(line) : others;
         });
-        return Done.of(add ? "added the local record " + line : "removed the local record " + String.join(", ", same));
+        return Confirmation.of(
+                add ? "added the local record " + line : "removed the local record " + String.join(", ", same));
     }
 
-    private void change(boolean add, boolean isThere, String what, java.util.function.UnaryOperator<DnsState> change)
+    private void change(boolean add, boolean exists, String what, java.util.function.UnaryOperator<DnsState> change)
             throws ConsoleException {
-        if (!add && !isThere) {
-            throw new ConsoleException(Obstacle.MISSING, "there is no such " + what + "; \"dns\" shows them");
+        if (!add && !exists) {
+            throw new ConsoleException(ErrorCategory.MISSING, "there is no such " + what + "; \"dns\" shows them");
         }
-        with.changes()
-                .inTurn(() -> with.changes()
-                        .keep(
-                                with.changes()
-                                        .now()
+        dependencies
+                .changes()
+                .runAndWait(() -> dependencies
+                        .changes()
+                        .saveAndApply(
+                                dependencies
+                                        .changes()
+                                        .current()
                                         .withDns(change.apply(
-                                                with.changes().now().dns())),
-                                with.resolver()::flush));
+                                                dependencies.changes().current().dns())),
+                                dependencies.resolver()::flush));
     }
 }

@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Failures;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -28,7 +28,7 @@ import org.trestle.node.shell.ConsoleException;
  */
 public final class Doctor implements Capability {
     private static final Logger log = LoggerFactory.getLogger(Doctor.class);
-    private static final Duration PATIENCE = Duration.ofMillis(4500);
+    private static final Duration TIMEOUT = Duration.ofMillis(4500);
 
     private static final int THREADS = 16;
 
@@ -54,47 +54,47 @@ public final class Doctor implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<Doctor, ?>> definitions() {
-        return List.of(CommandDefinition.look(
+        return List.of(CommandDefinition.readOnly(
                 "xmpp doctor",
                 "",
                 "checks that users, call bridges and media can connect, and names causes and remedies",
-                Verdict.TOLD,
-                (doctor, request) -> doctor.look()));
+                DoctorReport.FIELDS,
+                (doctor, request) -> doctor.diagnose()));
     }
 
     /** Runs the checks. Blocks for at most a few seconds. */
-    Verdict look() throws ConsoleException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
-        Map<String, Future<List<Finding>>> asked = new LinkedHashMap<>();
+    DoctorReport diagnose() throws ConsoleException {
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        Map<String, Future<List<Finding>>> checks = new LinkedHashMap<>();
         try {
-            parts.forEach(part -> asked.put(part.name(), threads.submit(part::findings)));
+            parts.forEach(part -> checks.put(part.name(), threads.submit(part::findings)));
         } catch (RejectedExecutionException busy) {
-            asked.values().forEach(looking -> looking.cancel(true));
+            checks.values().forEach(check -> check.cancel(true));
             throw new ConsoleException(
-                    Obstacle.BUSY, "other doctor commands are running; try again in a few seconds", busy);
+                    ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
         }
         List<Finding> findings = new ArrayList<>();
         List<String> unknown = new ArrayList<>();
-        asked.forEach((name, looking) -> {
+        checks.forEach((name, check) -> {
             try {
-                findings.addAll(looking.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
+                findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
             } catch (TimeoutException late) {
-                looking.cancel(true);
+                check.cancel(true);
                 unknown.add(name + ": the check timed out");
             } catch (ExecutionException failed) {
                 log.warn("the check of {} failed", name, failed);
-                unknown.add(name + ": " + Failures.words(Failures.cause(failed)));
+                unknown.add(name + ": " + Failures.describe(Failures.cause(failed)));
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
                 unknown.add(name + ": this node is stopping");
             }
         });
-        return new Verdict(findings, unknown);
+        return new DoctorReport(findings, unknown);
     }
 
     @Override

@@ -3,11 +3,11 @@ package org.trestle.node.drain;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.Alarms;
+import org.trestle.node.alarms.AlarmTracker;
 import org.trestle.xmpp.session.DrainingNodes;
 
 /** Raises an alarm for each draining node. A drain is intentional, but easily forgotten. */
-public final class DrainAlarms implements Alarms.Source {
+public final class DrainAlarms implements AlarmTracker.Source {
     private final Cluster cluster;
     private final DrainingNodes draining;
 

@@ -3,20 +3,20 @@ package org.trestle.node.drain;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.TimeWord;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 
 /** {@code node …}: the commands that drain this node before it is stopped. */
 public final class DrainCommands implements Capability {
     private static final String FORCE = "--force";
     private static final String WAIT = "--wait";
-    private static final Duration LONGEST = Duration.ofDays(7);
+    private static final Duration MAX_WAIT = Duration.ofDays(7);
 
     private final NodeDrain drain;
 
@@ -30,13 +30,13 @@ public final class DrainCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<DrainCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "node status",
                         "",
                         "shows this node's sessions, call bridges and relayed calls, and whether it is draining",
@@ -64,7 +64,7 @@ public final class DrainCommands implements Capability {
             throw new ConsoleException("expected on or off, not \"" + word
                     + "\"; nothing was changed. To drain another node, run the command on that node");
         }
-        Duration most = request.has(WAIT) ? time(request.option(WAIT)) : Duration.ZERO;
+        Duration timeout = request.has(WAIT) ? time(request.option(WAIT)) : Duration.ZERO;
         if (!on) {
             if (request.has(WAIT) || request.has(FORCE)) {
                 throw new ConsoleException(
@@ -72,8 +72,8 @@ public final class DrainCommands implements Capability {
             }
             return undrain();
         }
-        drain.begin(request.has(FORCE), most);
-        return request.has(WAIT) ? empty(request, most) : drain.report();
+        drain.start(request.has(FORCE), timeout);
+        return request.has(WAIT) ? awaitEmpty(request, timeout) : drain.report();
     }
 
     private NodeReport undrain() throws ConsoleException {
@@ -83,36 +83,36 @@ public final class DrainCommands implements Capability {
 
     private static Duration time(@Nullable String text) throws ConsoleException {
         if (text == null || text.isEmpty()) {
-            return LONGEST;
+            return MAX_WAIT;
         }
-        return TimeWord.read(text.matches("\\d{1,9}") ? text + "s" : text, LONGEST);
+        return TimeArgument.parseDuration(text.matches("\\d{1,9}") ? text + "s" : text, MAX_WAIT);
     }
 
     /** Waits until the drain has finished, and reports its progress. */
-    private NodeReport empty(Request request, Duration most) throws ConsoleException {
+    private NodeReport awaitEmpty(Request request, Duration timeout) throws ConsoleException {
         long start = System.nanoTime();
-        String told = "";
+        String lastReported = "";
         NodeReport now = drain.report();
         while (!now.isEmpty()) {
-            if (System.nanoTime() - start >= most.toNanos()) {
+            if (System.nanoTime() - start >= timeout.toNanos()) {
                 throw new ConsoleException(
-                        Obstacle.BUSY,
-                        now.node() + " is not empty after " + most.toSeconds() + " s (" + now.left()
+                        ErrorCategory.BUSY,
+                        now.node() + " is not empty after " + timeout.toSeconds() + " s (" + now.summary()
                                 + "). The drain continues; \"node status\" shows its progress");
             }
-            if (!now.left().equals(told) && !request.progress(now.left())) {
+            if (!now.summary().equals(lastReported) && !request.progress(now.summary())) {
                 return now;
             }
-            told = now.left();
-            Await.end(drain.pause());
+            lastReported = now.summary();
+            Await.withoutTimeout(drain.pause());
             now = drain.report();
         }
         return now;
     }
 
     @Override
-    public void begin() {
-        drain.follow();
+    public void start() {
+        drain.watchServingState();
     }
 
     @Override

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
@@ -32,109 +32,112 @@ import org.trestle.xmpp.session.DrainingNodes;
  */
 public final class NodeDrain {
     private static final Logger log = LoggerFactory.getLogger(NodeDrain.class);
-    private static final Duration LOOK = Duration.ofSeconds(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
-    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** A restarted node clears its draining mark within this time. */
-    private static final Duration SOON = Duration.ofSeconds(3);
+    private static final Duration MARK_CLEAR_TIME = Duration.ofSeconds(3);
 
     /** How long {@code --wait} waits for other nodes to rejoin before it refuses to drain. */
     private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(15);
 
-    private final Parts parts;
+    private final Dependencies dependencies;
     private final DrainingNodes draining;
-    private final Others others;
+    private final DrainTargets targets;
     private volatile @Nullable Subscription serving;
     private volatile boolean on;
 
     /** The services to drain, and this node's ports. */
-    public record Parts(
+    public record Dependencies(
             Cluster cluster, XmppControl xmpp, TurnControl turn, int componentPort, int sharedPort, Timers timers) {}
 
-    public NodeDrain(Parts parts) {
-        this.parts = parts;
-        this.draining = new DrainingNodes(parts.cluster().tables());
-        this.others = new Others(
-                parts.cluster(),
+    public NodeDrain(Dependencies dependencies) {
+        this.dependencies = dependencies;
+        this.draining = new DrainingNodes(dependencies.cluster().tables());
+        this.targets = new DrainTargets(
+                dependencies.cluster(),
                 draining,
-                parts.componentPort(),
-                parts.sharedPort(),
-                () -> !on && parts.cluster().serving() && parts.xmpp().serving().running());
+                dependencies.componentPort(),
+                dependencies.sharedPort(),
+                () -> !on
+                        && dependencies.cluster().serving()
+                        && dependencies.xmpp().status().running());
     }
 
     /** Keeps the replicated draining mark up to date, and clears the one from before a restart. */
-    void follow() {
-        serving = parts.cluster().onServing(serves -> {
+    void watchServingState() {
+        serving = dependencies.cluster().onServing(serves -> {
             if (serves) {
-                tell();
+                updateDrainingMark();
             }
         });
     }
 
-    private void tell() {
-        NodeId self = parts.cluster().self();
+    private void updateDrainingMark() {
+        NodeId self = dependencies.cluster().self();
         Set<NodeId> members = new HashSet<>();
-        parts.cluster().status().peers().forEach(peer -> members.add(peer.id()));
+        dependencies.cluster().status().peers().forEach(peer -> members.add(peer.id()));
         draining.all().keySet().stream()
                 .filter(node -> node.equals(self) ? !on : !members.contains(node))
-                .forEach(node -> draining.remove(node).exceptionally(this::later));
+                .forEach(node -> draining.remove(node).exceptionally(this::retryLater));
         if (on && !draining.contains(self)) {
-            draining.add(self, parts.timers().now()).exceptionally(this::later);
+            draining.add(self, dependencies.timers().now()).exceptionally(this::retryLater);
         }
     }
 
-    private @Nullable Void later(Throwable failed) {
+    private @Nullable Void retryLater(Throwable failed) {
         log.debug("cannot update this node's draining mark in the cluster; will retry: {}", failed.getMessage());
-        parts.timers().after(SOON, () -> {
-            if (serving != null && parts.cluster().serving()) {
-                tell();
+        dependencies.timers().after(MARK_CLEAR_TIME, () -> {
+            if (serving != null && dependencies.cluster().serving()) {
+                updateDrainingMark();
             }
         });
         return null;
     }
 
     /** Starts draining. {@code wait} is how long the operator is prepared to wait for the drain. */
-    void begin(boolean force, Duration wait) throws ConsoleException {
-        Cluster cluster = parts.cluster();
+    void start(boolean force, Duration wait) throws ConsoleException {
+        Cluster cluster = dependencies.cluster();
         ClusterStatus status = cluster.status();
-        if (!on && !force && status.voters() > 1 && obstacle(status) != null) {
+        if (!on && !force && status.voters() > 1 && reasonToRefuse(status) != null) {
             // In a rolling restart, the previous node may be running without having rejoined yet.
             Duration timeout = wait.compareTo(REJOIN_TIMEOUT) < 0 ? wait : REJOIN_TIMEOUT;
-            if (!busy(status).isEmpty() && timeout.compareTo(SOON) < 0) {
-                timeout = SOON;
+            if (!drainingPeers(status).isEmpty() && timeout.compareTo(MARK_CLEAR_TIME) < 0) {
+                timeout = MARK_CLEAR_TIME;
             }
-            Await.done(until(() -> obstacle(cluster.status()) == null, timeout), timeout.plus(SOON));
+            Await.done(until(() -> reasonToRefuse(cluster.status()) == null, timeout), timeout.plus(MARK_CLEAR_TIME));
         }
-        String against = on ? null : obstacle(cluster.status());
-        if (against != null && !force) {
-            throw new ConsoleException(Obstacle.CONFLICT, against + "; nothing was changed");
+        String refusal = on ? null : reasonToRefuse(cluster.status());
+        if (refusal != null && !force) {
+            throw new ConsoleException(ErrorCategory.CONFLICT, refusal + "; nothing was changed");
         }
         try {
             if (!draining.contains(cluster.self())) {
-                Await.everywhere(
-                        cluster, draining.add(cluster.self(), parts.timers().now()));
+                Await.appliedEverywhere(
+                        cluster,
+                        draining.add(cluster.self(), dependencies.timers().now()));
             }
-        } catch (ConsoleException alone) {
+        } catch (ConsoleException failure) {
             if (!force) {
-                throw alone;
+                throw failure;
             }
-            log.warn("cannot notify the other nodes that this node is draining: {}", alone.getMessage());
+            log.warn("cannot notify the other nodes that this node is draining: {}", failure.getMessage());
         }
         boolean already = on;
         on = true;
         log.info("this node is draining");
-        handOver();
-        parts.turn().turnAway(true);
-        Await.end(others.look());
+        transferLeadership();
+        dependencies.turn().setRedirecting(true);
+        Await.withoutTimeout(targets.refresh());
         if (!already) {
-            parts.xmpp().leave(others);
-            keepLooking();
+            dependencies.xmpp().evacuate(targets);
+            scheduleRefresh();
         }
     }
 
     /** The names of the other nodes that are draining. */
-    private List<String> busy(ClusterStatus status) {
+    private List<String> drainingPeers(ClusterStatus status) {
         return status.peers().stream()
                 .filter(peer -> peer.up() && !peer.id().equals(status.self()) && draining.contains(peer.id()))
                 .map(Peer::name)
@@ -142,115 +145,117 @@ public final class NodeDrain {
     }
 
     /** Why the cluster cannot spare this node, or null if it can. */
-    private @Nullable String obstacle(ClusterStatus status) {
+    private @Nullable String reasonToRefuse(ClusterStatus status) {
         long voters = status.voters();
         if (voters == 1) {
             return "this node is alone, so no other node can take over its clients and calls; \"trestle "
                     + "node drain --force\" drains it anyway";
         }
-        List<String> busy = busy(status);
-        long left = status.votersUp() - 1 - busy.size();
+        List<String> drainingPeers = drainingPeers(status);
+        long left = status.votersUp() - 1 - drainingPeers.size();
         long needed = voters / 2 + 1;
         if (left >= needed) {
             return null;
         }
-        return (busy.isEmpty()
+        return (drainingPeers.isEmpty()
                         ? "without this node only " + left + " of " + voters + " nodes are up, and a quorum needs "
                                 + needed
-                        : String.join(", ", busy) + " is already draining, and " + needed + " of " + voters
+                        : String.join(", ", drainingPeers) + " is already draining, and " + needed + " of " + voters
                                 + " nodes must stay up")
                 + ": wait until all nodes are up (\"xmpp cluster status\"), or run \"trestle node " + "drain --force\"";
     }
 
     /** Transfers leadership. If that fails, the other nodes hold an election when this node stops. */
-    private void handOver() {
-        Cluster cluster = parts.cluster();
+    private void transferLeadership() {
+        Cluster cluster = dependencies.cluster();
         try {
-            Await.done(cluster.standAside(true), PATIENCE);
+            Await.done(cluster.avoidLeadership(true), TIMEOUT);
             Await.done(
-                    until(() -> !cluster.self().equals(cluster.status().leader()), PATIENCE), PATIENCE.multipliedBy(2));
-        } catch (ConsoleException alone) {
-            log.warn("leadership transfer failed; this node remains the leader: {}", alone.getMessage());
+                    until(() -> !cluster.self().equals(cluster.status().leader()), TIMEOUT), TIMEOUT.multipliedBy(2));
+        } catch (ConsoleException failure) {
+            log.warn("leadership transfer failed; this node remains the leader: {}", failure.getMessage());
         }
     }
 
-    private CompletionStage<Void> until(BooleanSupplier wanted, Duration most) {
+    private CompletionStage<Void> until(BooleanSupplier wanted, Duration timeout) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        until(wanted, parts.timers().nanos() + most.toNanos(), done);
+        until(wanted, dependencies.timers().nanos() + timeout.toNanos(), done);
         return done;
     }
 
     private void until(BooleanSupplier wanted, long end, CompletableFuture<Void> done) {
-        if (wanted.getAsBoolean() || parts.timers().nanos() - end >= 0) {
+        if (wanted.getAsBoolean() || dependencies.timers().nanos() - end >= 0) {
             done.complete(null);
         } else {
-            parts.timers().after(PAUSE, () -> until(wanted, end, done));
+            dependencies.timers().after(POLL_INTERVAL, () -> until(wanted, end, done));
         }
     }
 
-    private void keepLooking() {
-        parts.timers().after(LOOK, () -> {
+    private void scheduleRefresh() {
+        dependencies.timers().after(REFRESH_INTERVAL, () -> {
             if (on) {
-                others.look().whenComplete((done, failed) -> keepLooking());
+                targets.refresh().whenComplete((done, failed) -> scheduleRefresh());
             }
         });
     }
 
     void end() throws ConsoleException {
         on = false;
-        parts.xmpp().leave(null);
-        parts.turn().turnAway(false);
-        Await.done(parts.cluster().standAside(false), PATIENCE);
-        Await.everywhere(parts.cluster(), draining.remove(parts.cluster().self()));
+        dependencies.xmpp().evacuate(null);
+        dependencies.turn().setRedirecting(false);
+        Await.done(dependencies.cluster().avoidLeadership(false), TIMEOUT);
+        Await.appliedEverywhere(
+                dependencies.cluster(), draining.remove(dependencies.cluster().self()));
         log.info("drain ended; this node accepts clients again");
     }
 
     /** Returns a stage that completes after the interval between progress checks. */
     CompletionStage<Void> pause() {
-        return until(() -> false, PAUSE.multipliedBy(5));
+        return until(() -> false, POLL_INTERVAL.multipliedBy(5));
     }
 
     NodeReport report() throws ConsoleException {
-        ClusterStatus status = parts.cluster().status();
+        ClusterStatus status = dependencies.cluster().status();
         String name = status.peers().stream()
                 .filter(peer -> peer.id().equals(status.self()))
                 .map(Peer::name)
                 .findFirst()
                 .orElse(status.self().value());
         Instant since = draining.all().get(status.self());
-        Instant now = parts.timers().now();
+        Instant now = dependencies.timers().now();
         return new NodeReport(
                 name,
-                takes(status.role()),
+                describeAccepted(status.role()),
                 on,
                 since == null ? null : Duration.between(since, now),
                 status.self().equals(status.leader()),
-                parts.xmpp().remaining(),
-                parts.turn().calls().stream()
-                        .map(begin -> Duration.between(begin, now))
+                dependencies.xmpp().remaining(),
+                dependencies.turn().allocationStartTimes().stream()
+                        .map(start -> Duration.between(start, now))
                         .toList());
     }
 
-    private String takes(Role role) {
+    private String describeAccepted(Role role) {
         if (role == Role.NO_QUORUM || role == Role.JOINING) {
             return "refuses logins because it has no quorum; \"xmpp cluster status\" shows what to do";
         }
-        List<String> taken = new ArrayList<>();
-        boolean xmpp = parts.xmpp().serving().running();
-        if (xmpp && parts.xmpp().drainedTo() == null) {
-            taken.add("clients");
+        List<String> accepted = new ArrayList<>();
+        boolean xmpp = dependencies.xmpp().status().running();
+        if (xmpp && dependencies.xmpp().drainedTo() == null) {
+            accepted.add("clients");
         }
         if (xmpp) {
-            taken.add("call bridges");
+            accepted.add("call bridges");
         }
-        TurnControl.Relaying relay = parts.turn().relaying();
+        TurnControl.RelayStatus relay = dependencies.turn().status();
         if (relay.running() && relay.deadline() == null) {
-            taken.add("calls");
+            accepted.add("calls");
         }
-        return switch (taken.size()) {
+        return switch (accepted.size()) {
             case 3 -> "accepts clients, call bridges and calls";
             case 0 -> "accepts no connections; \"xmpp status\" and \"turn status\" show why";
-            default -> "accepts only " + String.join(" and ", taken) + "; \"xmpp status\" and \"turn status\" show why";
+            default ->
+                "accepts only " + String.join(" and ", accepted) + "; \"xmpp status\" and \"turn status\" show why";
         };
     }
 

@@ -3,27 +3,27 @@ package org.trestle.node.drain;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.Ages;
+import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
-import org.trestle.xmpp.server.Remaining;
+import org.trestle.xmpp.server.DrainProgress;
 
 /**
  * The load and the drain status of a node.
  *
- * @param takes describes what the node accepts while it is not draining
+ * @param accepts describes what the node accepts while it is not draining
  * @param age how long the cluster has known of the drain, or null if it does not
  * @param calls the age of each TURN allocation, oldest first
  */
 record NodeReport(
         String node,
-        String takes,
+        String accepts,
         boolean draining,
         @Nullable Duration age,
         boolean leads,
-        Remaining streams,
+        DrainProgress streams,
         List<Duration> calls) {
-    private static final int SHOWN = 10;
+    private static final int MAX_CALLS_SHOWN = 10;
 
     static final Fields<NodeReport> FIELDS = Fields.<NodeReport>of()
             .with("node", Schema.TEXT, NodeReport::node)
@@ -39,7 +39,7 @@ record NodeReport(
                     Schema.list(Schema.NUMBER),
                     report -> report.calls().stream().map(Duration::toMinutes).toList())
             .with("empty", Schema.FLAG, NodeReport::isEmpty)
-            .said(NodeReport::text);
+            .withText(NodeReport::text);
 
     boolean isEmpty() {
         return streams.sessions() == 0
@@ -50,7 +50,7 @@ record NodeReport(
     }
 
     /** A one-line summary of what the drain is waiting for. */
-    String left() {
+    String summary() {
         return "client sessions: " + streams.sessions() + ", call bridge connections: " + streams.components()
                 + ", relayed calls: " + calls.size()
                 + (streams.replicating() ? "; other nodes are still replicating sessions" : "");
@@ -73,17 +73,21 @@ record NodeReport(
         if (!calls.isEmpty()) {
             text.append(", open for ")
                     .append(String.join(
-                            ", ", calls.stream().limit(SHOWN).map(Ages::words).toList()))
-                    .append(calls.size() > SHOWN ? " and shorter" : "");
+                            ", ",
+                            calls.stream()
+                                    .limit(MAX_CALLS_SHOWN)
+                                    .map(DurationText::format)
+                                    .toList()))
+                    .append(calls.size() > MAX_CALLS_SHOWN ? " and shorter" : "");
         }
         return text.append('\n').toString();
     }
 
     private String state() {
         if (!draining) {
-            return takes;
+            return accepts;
         }
-        String since = age == null ? "" : " for " + Ages.words(age);
+        String since = age == null ? "" : " for " + DurationText.format(age);
         return isEmpty()
                 ? "empty: stop it now, or run \"trestle node drain off\""
                 : "draining" + since + "; \"trestle node drain off\" ends the drain";

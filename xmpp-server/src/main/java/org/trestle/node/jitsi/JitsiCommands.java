@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
@@ -15,19 +15,19 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.DomainCommands;
-import org.trestle.xmpp.feature.jitsi.Setup;
-import org.trestle.xmpp.feature.jitsi.Setups;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.store.RoomServices;
 import org.trestle.xmpp.session.Setting;
 
@@ -42,29 +42,31 @@ public final class JitsiCommands implements Capability {
     /** Requires users to log in with an account; guests use a separate anonymous domain. */
     private static final String PASSWORDS = "--passwords";
 
-    private static final List<String> HELPERS = List.of("focus", "jvb");
+    private static final List<String> SERVICE_ACCOUNTS = List.of("focus", "jvb");
 
     /**
      * A service account, for Jicofo or the videobridges.
      *
      * @param password null if the account already existed
      */
-    private record Helper(String jid, @Nullable String password) {}
+    private record ServiceAccount(String jid, @Nullable String password) {}
 
-    private record Enabled(
-            Setup setup, List<Helper> helpers, @Nullable String guests) {}
+    private record EnableResult(
+            JitsiInstallation setup,
+            List<ServiceAccount> serviceAccounts,
+            @Nullable String guests) {}
 
-    private static final Fields<Helper> HELPER = Fields.<Helper>of()
-            .with("jid", Schema.TEXT, Helper::jid)
-            .optional("password", Schema.TEXT, Helper::password);
+    private static final Fields<ServiceAccount> SERVICE_ACCOUNT = Fields.<ServiceAccount>of()
+            .with("jid", Schema.TEXT, ServiceAccount::jid)
+            .optional("password", Schema.TEXT, ServiceAccount::password);
 
-    private static final Fields<Enabled> ENABLED = Fields.<Enabled>of()
+    private static final Fields<EnableResult> ENABLED = Fields.<EnableResult>of()
             .with("domain", Schema.TEXT, enabled -> enabled.setup().domain())
             .with("rooms", Schema.TEXT, enabled -> enabled.setup().rooms())
             .with("bridges", Schema.TEXT, enabled -> enabled.setup().brewery())
-            .optional("guests", Schema.TEXT, Enabled::guests)
-            .with("accounts", Schema.list(HELPER), Enabled::helpers)
-            .said(JitsiCommands::words);
+            .optional("guests", Schema.TEXT, EnableResult::guests)
+            .with("accounts", Schema.list(SERVICE_ACCOUNT), EnableResult::serviceAccounts)
+            .withText(JitsiCommands::format);
 
     private final Cluster cluster;
     private final Accounts accounts;
@@ -94,8 +96,8 @@ public final class JitsiCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
-        List<Verb<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
+    public List<ConsoleCommand<?>> commands() {
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
         verbs.addAll(new TokenCommands(cluster).verbs());
         return verbs;
     }
@@ -120,7 +122,7 @@ public final class JitsiCommands implements Capability {
                         "<domain>",
                         "removes the Jitsi Meet setup; keeps the domains and their accounts",
                         JitsiCommands::disable),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp jitsi status",
                         "",
                         "shows the connected focus (Jicofo) and videobridges, their nodes, and what is missing",
@@ -128,26 +130,27 @@ public final class JitsiCommands implements Capability {
                         JitsiCommands::status));
     }
 
-    private Enabled enable(Request request) throws ConsoleException {
+    private EnableResult enable(Request request) throws ConsoleException {
         String domain = DomainCommands.hostName(request.argument(0));
-        Setup setup = Setup.of(domain, request.has(DOCKER));
-        Setup before = Setups.of(cluster.tables(), domain);
+        JitsiInstallation setup = JitsiInstallation.of(domain, request.has(DOCKER));
+        JitsiInstallation before = JitsiInstallations.of(cluster.tables(), domain);
         if (before != null && !before.equals(setup)) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     "Jitsi Meet is already set up for " + domain + " with its rooms at " + before.rooms()
                             + "; run \"xmpp jitsi disable " + domain + "\" first to move them to " + setup.rooms());
         }
-        for (String each : List.of(domain, setup.helpers(), setup.alias(), setup.rooms(), setup.breweries())) {
-            DomainCommands.notOfACallBridge(callBridges, settings, each);
+        for (String each :
+                List.of(domain, setup.serviceAccountDomain(), setup.alias(), setup.rooms(), setup.breweries())) {
+            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
         // Repeating the command without the option must not open the main domain to anonymous users, because the focus
         // trusts every user of that domain.
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(setup.guests()));
-        List<String> logins = new ArrayList<>(List.of(domain, setup.helpers()));
+        List<String> logins = new ArrayList<>(List.of(domain, setup.serviceAccountDomain()));
         if (passwords) {
-            DomainCommands.notOfACallBridge(callBridges, settings, setup.guests());
+            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, setup.guests());
             logins.add(setup.guests());
             Setting.anonymous(setup.guests()).put(change, true);
             RoomServices.put(change, "conference." + setup.guests(), false);
@@ -157,32 +160,36 @@ public final class JitsiCommands implements Capability {
         roomsOf(setup)
                 .forEach(each ->
                         RoomServices.put(change, each, each.equals(setup.rooms()) || each.equals(setup.breweries())));
-        Await.everywhere(
-                cluster, cluster.tables().commit(Setups.put(change, setup).build()));
-        List<Helper> helpers = new ArrayList<>();
-        for (String name : HELPERS) {
-            helpers.add(helper(name + "@" + setup.helpers()));
+        Await.appliedEverywhere(
+                cluster,
+                cluster.tables().commit(JitsiInstallations.put(change, setup).build()));
+        List<ServiceAccount> serviceAccounts = new ArrayList<>();
+        for (String name : SERVICE_ACCOUNTS) {
+            serviceAccounts.add(ensureServiceAccount(name + "@" + setup.serviceAccountDomain()));
         }
-        return new Enabled(setup, helpers, passwords ? setup.guests() : null);
+        return new EnableResult(setup, serviceAccounts, passwords ? setup.guests() : null);
     }
 
     /** Returns the MUC domains that the setup uses, and the default MUC domains that it does not need. */
-    private static Set<String> roomsOf(Setup setup) {
+    private static Set<String> roomsOf(JitsiInstallation setup) {
         return new TreeSet<>(List.of(
-                "conference." + setup.domain(), "conference." + setup.helpers(), setup.rooms(), setup.breweries()));
+                "conference." + setup.domain(),
+                "conference." + setup.serviceAccountDomain(),
+                setup.rooms(),
+                setup.breweries()));
     }
 
-    private Helper helper(String jid) throws ConsoleException {
+    private ServiceAccount ensureServiceAccount(String jid) throws ConsoleException {
         if (accounts.exists(jid)) {
-            return new Helper(jid, null);
+            return new ServiceAccount(jid, null);
         }
         String password = Secret.random(random).reveal();
-        Await.everywhere(cluster, accounts.add(jid, password, false));
-        return new Helper(jid, password);
+        Await.appliedEverywhere(cluster, accounts.add(jid, password, false));
+        return new ServiceAccount(jid, password);
     }
 
-    private static String words(Enabled enabled) {
-        Setup setup = enabled.setup();
+    private static String format(EnableResult enabled) {
+        JitsiInstallation setup = enabled.setup();
         StringBuilder text = new StringBuilder("SUCCESS: Jitsi Meet is set up for " + setup.domain() + "\n");
         if (enabled.guests() != null) {
             text.append("Users log in there with an account; guests use ")
@@ -190,7 +197,7 @@ public final class JitsiCommands implements Capability {
                     .append(".\n");
         }
         boolean secrets = false;
-        for (Helper each : enabled.helpers()) {
+        for (ServiceAccount each : enabled.serviceAccounts()) {
             secrets |= each.password() != null;
             text.append(each.jid())
                     .append(each.password() == null ? " keeps its password" : " has the password " + each.password())
@@ -207,31 +214,31 @@ public final class JitsiCommands implements Capability {
                 .toString();
     }
 
-    private Done disable(Request request) throws ConsoleException {
+    private Confirmation disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
-        Setup setup = Setups.of(cluster.tables(), domain);
+        JitsiInstallation setup = JitsiInstallations.of(cluster.tables(), domain);
         if (setup == null) {
-            return Done.of("Jitsi Meet is not set up for " + domain + "; nothing was changed");
+            return Confirmation.of("Jitsi Meet is not set up for " + domain + "; nothing was changed");
         }
-        Change.Builder change = Change.of().delete(Setups.TABLE, domain);
+        Change.Builder change = Change.of().delete(JitsiInstallations.TABLE, domain);
         Setting.anonymous(domain).put(change, null);
         if (settings.anonymous(setup.guests())) {
             Setting.anonymous(setup.guests()).put(change, null);
             RoomServices.put(change, "conference." + setup.guests(), null);
         }
-        TokenTerms.put(change, domain, null);
+        TokenSettings.put(change, domain, null);
         roomsOf(setup).forEach(each -> RoomServices.put(change, each, null));
-        Await.everywhere(cluster, cluster.tables().commit(change.build()));
-        return Done.of(
+        Await.appliedEverywhere(cluster, cluster.tables().commit(change.build()));
+        return Confirmation.of(
                 "Jitsi Meet is no longer set up for " + domain + ", and anonymous login is disabled there",
-                domain + " and " + setup.helpers()
+                domain + " and " + setup.serviceAccountDomain()
                         + " are still served, with their accounts; \"xmpp multi_domain del\" removes them");
     }
 
     private List<JitsiReport> status(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         boolean relays = !turn.relays().isEmpty();
-        return Setups.all(cluster.tables()).stream()
+        return JitsiInstallations.all(cluster.tables()).stream()
                 .map(setup -> JitsiReport.of(setup, cluster, accounts, settings, relays))
                 .toList();
     }

@@ -11,8 +11,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
-import org.trestle.xmpp.feature.jitsi.Setup;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.FullJid;
@@ -28,7 +28,11 @@ import org.trestle.xmpp.xml.Element;
  * @param missing the remaining problems and their remedies
  */
 record JitsiReport(
-        Setup setup, @Nullable TokenTerms tokens, List<String> focus, List<Bridge> bridges, List<String> missing) {
+        JitsiInstallation setup,
+        @Nullable TokenSettings tokens,
+        List<String> focus,
+        List<Bridge> bridges,
+        List<String> missing) {
     private static final String COLIBRI = "http://jitsi.org/protocol/colibri";
 
     /**
@@ -42,8 +46,8 @@ record JitsiReport(
             String state,
             @Nullable String stress) {
 
-        static Bridge of(Occupant who, String node) {
-            Element stats = Payload.of(who.presence()).child("stats", COLIBRI);
+        static Bridge of(Occupant occupant, String node) {
+            Element stats = Payload.of(occupant.presence()).child("stats", COLIBRI);
             String state = stats == null
                     ? "silent"
                     : "false".equals(stat(stats, "healthy"))
@@ -52,7 +56,7 @@ record JitsiReport(
                                             || "true".equals(stat(stats, "graceful_shutdown"))
                                     ? "ending"
                                     : "false".equals(stat(stats, "drain")) ? "ready" : "draining";
-            return new Bridge(who.nick(), node, state, stat(stats, "stress_level"));
+            return new Bridge(occupant.nick(), node, state, stat(stats, "stress_level"));
         }
 
         private static @Nullable String stat(@Nullable Element stats, String name) {
@@ -66,7 +70,7 @@ record JitsiReport(
             return null;
         }
 
-        private String words() {
+        private String format() {
             return "bridge " + name + ": " + state + ", on " + node + (stress == null ? "" : ", stress " + stress);
         }
     }
@@ -77,7 +81,7 @@ record JitsiReport(
             .with("state", Schema.TEXT, Bridge::state)
             .optional("stress", Schema.TEXT, Bridge::stress);
 
-    private static final Fields<JitsiReport> ONE = Fields.<JitsiReport>of()
+    private static final Fields<JitsiReport> INSTALLATION = Fields.<JitsiReport>of()
             .with("domain", Schema.TEXT, report -> report.setup.domain())
             .with("rooms", Schema.TEXT, report -> report.setup.rooms())
             .optional("tokens", Schema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
@@ -86,29 +90,30 @@ record JitsiReport(
             .with("missing", Schema.list(Schema.TEXT), JitsiReport::missing);
 
     static final Fields<List<JitsiReport>> ALL = Fields.<List<JitsiReport>>of()
-            .with("installations", Schema.list(ONE), all -> all)
-            .said(all -> all.isEmpty()
+            .with("installations", Schema.list(INSTALLATION), all -> all)
+            .withText(all -> all.isEmpty()
                     ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
-                    : all.stream().map(JitsiReport::words).collect(Collectors.joining("\n")));
+                    : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n")));
 
-    static JitsiReport of(Setup setup, Cluster cluster, Accounts accounts, SharedSettings settings, boolean relays) {
+    static JitsiReport of(
+            JitsiInstallation setup, Cluster cluster, Accounts accounts, SharedSettings settings, boolean relays) {
         List<String> focus = cluster.directory().bindings(setup.focus().toString()).stream()
                 .map(binding -> node(cluster, binding.node()))
                 .toList();
-        List<Occupant> brewery = Rooms.in(cluster.tables(), setup.brewery());
+        List<Occupant> brewery = Rooms.occupants(cluster.tables(), setup.brewery());
         List<Bridge> bridges = brewery.stream()
                 .filter(each -> !setup.isFocus(each.jid()))
                 .map(each -> Bridge.of(each, node(cluster, each.jid())))
                 .toList();
         List<String> missing = new ArrayList<>();
-        for (String each : List.of(setup.domain(), setup.helpers())) {
+        for (String each : List.of(setup.domain(), setup.serviceAccountDomain())) {
             if (!settings.domainNames().contains(each)) {
-                missing.add("the domain " + each + " is not served: run " + again(setup));
+                missing.add("the domain " + each + " is not served: run " + enableCommand(setup));
             }
         }
-        for (String each : List.of("focus@" + setup.helpers(), "jvb@" + setup.helpers())) {
+        for (String each : List.of("focus@" + setup.serviceAccountDomain(), "jvb@" + setup.serviceAccountDomain())) {
             if (!accounts.exists(each)) {
-                missing.add("there is no account " + each + ": run " + again(setup));
+                missing.add("there is no account " + each + ": run " + enableCommand(setup));
             }
         }
         if (focus.isEmpty()) {
@@ -126,16 +131,16 @@ record JitsiReport(
             missing.add("no TURN relay is offered, so users behind restrictive firewalls get no media: run "
                     + "\"turn enable\"");
         }
-        return new JitsiReport(setup, TokenTerms.of(cluster.tables(), setup.domain()), focus, bridges, missing);
+        return new JitsiReport(setup, TokenSettings.of(cluster.tables(), setup.domain()), focus, bridges, missing);
     }
 
-    private static String again(Setup setup) {
+    private static String enableCommand(JitsiInstallation setup) {
         return "\"xmpp jitsi enable " + setup.domain()
-                + (setup.equals(Setup.of(setup.domain(), true)) ? " --docker" : "") + "\" again";
+                + (setup.equals(JitsiInstallation.of(setup.domain(), true)) ? " --docker" : "") + "\" again";
     }
 
-    private static String node(Cluster cluster, Jid who) {
-        Binding binding = who instanceof FullJid full
+    private static String node(Cluster cluster, Jid occupant) {
+        Binding binding = occupant instanceof FullJid full
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
                 : null;
         return binding == null ? "an unknown node" : node(cluster, binding.node());
@@ -149,17 +154,17 @@ record JitsiReport(
                 .orElse(id.toString());
     }
 
-    private String words() {
+    private String format() {
         StringBuilder text = new StringBuilder(setup.domain() + ", with meetings at " + setup.rooms() + "\n");
         if (tokens != null) {
             text.append("users need a token issued by ")
                     .append(tokens.issuer())
                     .append(", signed with ")
-                    .append(TokenCommands.proof(tokens))
+                    .append(TokenCommands.describeKey(tokens))
                     .append(tokens.guests() ? ", or join as guests\n" : "\n");
         }
         focus.forEach(node -> text.append("focus: on ").append(node).append('\n'));
-        bridges.forEach(bridge -> text.append(bridge.words()).append('\n'));
+        bridges.forEach(bridge -> text.append(bridge.format()).append('\n'));
         missing.forEach(each -> text.append("MISSING: ").append(each).append('\n'));
         return text.append(missing.isEmpty() ? "nothing is missing\n" : "").toString();
     }

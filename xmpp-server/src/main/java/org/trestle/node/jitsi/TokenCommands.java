@@ -5,21 +5,21 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.SecretLine;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.SecretFileParser;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.DomainCommands;
-import org.trestle.xmpp.feature.jitsi.Setups;
-import org.trestle.xmpp.feature.jitsi.token.PublicKeys;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms.Proof;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.jitsi.token.PublicKeyCache;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings.KeyType;
 
 /**
  * The {@code xmpp jitsi tokens} commands, which make users log in with a token (JWT) that another application has
@@ -35,7 +35,7 @@ final class TokenCommands {
         this.cluster = cluster;
     }
 
-    List<Verb<?>> verbs() {
+    List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -54,24 +54,24 @@ final class TokenCommands {
                         TokenCommands::disable));
     }
 
-    private Done enable(Request request) throws ConsoleException, IOException {
+    private Confirmation enable(Request request) throws ConsoleException, IOException {
         String domain = DomainCommands.canonical(request.argument(0));
-        if (Setups.of(cluster.tables(), domain) == null) {
+        if (JitsiInstallations.of(cluster.tables(), domain) == null) {
             throw new ConsoleException(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     "Jitsi Meet is not set up for " + domain + "; run \"xmpp jitsi enable " + domain + "\" first");
         }
-        TokenTerms terms = terms(request);
-        Await.everywhere(
+        TokenSettings terms = terms(request);
+        Await.appliedEverywhere(
                 cluster,
                 cluster.tables()
-                        .commit(TokenTerms.put(Change.of(), domain, terms).build()));
-        return Done.of("users of " + domain + " need a token issued by " + terms.issuer() + ", signed with "
-                + proof(terms) + (terms.guests() ? "; users without a token join as guests" : "")
+                        .commit(TokenSettings.put(Change.of(), domain, terms).build()));
+        return Confirmation.of("users of " + domain + " need a token issued by " + terms.issuer() + ", signed with "
+                + describeKey(terms) + (terms.guests() ? "; users without a token join as guests" : "")
                 + (terms.tenants() ? "; a token is valid for the meetings of the tenant in its \"sub\" claim" : ""));
     }
 
-    static String proof(TokenTerms terms) {
+    static String describeKey(TokenSettings terms) {
         return switch (terms.proof()) {
             case SECRET -> "the secret (HS256)";
             case KEY -> "the key (RS256)";
@@ -83,31 +83,32 @@ final class TokenCommands {
      * Builds the token requirements. The kind of key is detected from its form: a URL, a PEM key, or otherwise a shared
      * secret.
      */
-    private static TokenTerms terms(Request request) throws ConsoleException, IOException {
+    private static TokenSettings terms(Request request) throws ConsoleException, IOException {
         String issuer = request.argument(1);
         boolean guests = request.has(GUESTS);
         boolean tenants = request.has(TENANTS);
         String named = request.argumentOrNull(2);
         if (named == null) {
-            return new TokenTerms(issuer, Proof.SECRET, asked(request), guests, tenants);
+            return new TokenSettings(issuer, KeyType.SECRET, promptForSecret(request), guests, tenants);
         }
-        byte[] file = isAddress(named)
+        byte[] file = isUrl(named)
                 ? named.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
         String text = new String(file, StandardCharsets.UTF_8).strip();
-        if (isAddress(text)) {
-            return new TokenTerms(issuer, Proof.KEY_SERVER, address(text), guests, tenants);
+        if (isUrl(text)) {
+            return new TokenSettings(issuer, KeyType.KEY_SERVER, address(text), guests, tenants);
         }
         return text.contains("-----BEGIN")
-                ? new TokenTerms(issuer, Proof.KEY, key(text, named), guests, tenants)
-                : new TokenTerms(issuer, Proof.SECRET, SecretLine.of(file, "token secret", named), guests, tenants);
+                ? new TokenSettings(issuer, KeyType.KEY, key(text, named), guests, tenants)
+                : new TokenSettings(
+                        issuer, KeyType.SECRET, SecretFileParser.of(file, "token secret", named), guests, tenants);
     }
 
-    private static boolean isAddress(String text) {
+    private static boolean isUrl(String text) {
         return text.startsWith("https://") || text.startsWith("http://");
     }
 
-    private static String asked(Request request) throws ConsoleException, IOException {
+    private static String promptForSecret(Request request) throws ConsoleException, IOException {
         String secret;
         try {
             secret = request.terminal().secret("Enter token secret: ");
@@ -126,7 +127,7 @@ final class TokenCommands {
                     file + " contains a private key, which only the token issuer should have; give the public "
                             + "key (openssl pkey -in " + file + " -pubout). Nothing was changed");
         }
-        if (PublicKeys.read(pem) == null) {
+        if (PublicKeyCache.read(pem) == null) {
             throw new ConsoleException(file + " contains no readable public key or certificate (PEM)");
         }
         return pem;
@@ -157,15 +158,15 @@ final class TokenCommands {
         }
     }
 
-    private Done disable(Request request) throws ConsoleException {
+    private Confirmation disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
-        if (TokenTerms.of(cluster.tables(), domain) == null) {
-            return Done.of(domain + " does not require tokens; nothing was changed");
+        if (TokenSettings.of(cluster.tables(), domain) == null) {
+            return Confirmation.of(domain + " does not require tokens; nothing was changed");
         }
-        Await.everywhere(
+        Await.appliedEverywhere(
                 cluster,
                 cluster.tables()
-                        .commit(TokenTerms.put(Change.of(), domain, null).build()));
-        return Done.of("users of " + domain + " no longer need a token");
+                        .commit(TokenSettings.put(Change.of(), domain, null).build()));
+        return Confirmation.of("users of " + domain + " no longer need a token");
     }
 }

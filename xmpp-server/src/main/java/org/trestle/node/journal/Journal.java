@@ -16,14 +16,14 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Ending;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.people.Everyone;
-import org.trestle.node.people.TextRows;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.TextRows;
 
 /**
  * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
@@ -34,19 +34,19 @@ public final class Journal implements AutoCloseable {
     private static final String SUBJECT = "journal";
 
     /** Events come in bursts, so writes are delayed by this long and batched. */
-    private static final Duration GATHER = Duration.ofSeconds(1);
+    private static final Duration WRITE_DELAY = Duration.ofSeconds(1);
 
     /** The interval of the liveness mark, which is the precision with which a node can date its own power failure. */
-    private static final Duration MARK = Duration.ofSeconds(10);
+    private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
 
     private final Path file;
     private final TaskMonitor writes;
     private final Cluster cluster;
     private final Timers timers;
     private final Executor files;
-    private final Everyone everyone;
-    private final Book book = new Book();
-    private final Recorder recorder;
+    private final ClusterQuery query;
+    private final JournalStore store = new JournalStore();
+    private final JournalRecorder recorder;
     private final AtomicBoolean waiting = new AtomicBoolean();
     private final List<Subscription> subscriptions = new ArrayList<>();
     private volatile boolean closed;
@@ -57,7 +57,7 @@ public final class Journal implements AutoCloseable {
      *
      * @param silent the names of the nodes that did not respond
      */
-    record Told(List<Entry> entries, List<String> silent) {}
+    record Collected(List<JournalEntry> entries, List<String> silent) {}
 
     /**
      * @param names maps a node ID to the name that operators know
@@ -75,9 +75,9 @@ public final class Journal implements AutoCloseable {
         this.cluster = cluster;
         this.timers = timers;
         this.files = files;
-        this.everyone = new Everyone(cluster);
-        this.recorder = new Recorder(cluster, names, timers, this::note);
-        everyone.answer(SUBJECT, book::rows);
+        this.query = new ClusterQuery(cluster);
+        this.recorder = new JournalRecorder(cluster, names, timers, this::append);
+        query.register(SUBJECT, store::rows);
         read();
         subscriptions.add(cluster.observe(recorder));
         subscriptions.add(cluster.directory().listen(recorder));
@@ -88,12 +88,12 @@ public final class Journal implements AutoCloseable {
         subscriptions.add(cluster.onServing(now -> {
             // A node that joins a cluster adopts that cluster's journal. A node that leaves or is left alone keeps its
             // own.
-            if (now && !book.knows(cluster.self()) && cluster.status().peers().size() > 1) {
-                book.clear();
+            if (now && !store.knows(cluster.self()) && cluster.status().peers().size() > 1) {
+                store.clear();
             }
             recorder.serving(now);
             if (now) {
-                ask(); // Fetch the events that this node missed.
+                collect(); // Fetch the events that this node missed.
             }
         }));
         mark();
@@ -105,11 +105,11 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             Instant last = Files.getLastModifiedTime(file).toInstant();
-            book.add(TextRows.decode(Files.readAllBytes(file)));
+            store.add(TextRows.decode(Files.readAllBytes(file)));
             String self = cluster.self().value();
-            for (Entry entry : book.all()) {
-                if (entry instanceof Run run && run.node().equals(self) && run.to() == null) {
-                    book.add(new Run(self, run.name(), run.epoch(), run.from(), last, Ending.KILLED));
+            for (JournalEntry entry : store.all()) {
+                if (entry instanceof EpochEntry run && run.node().equals(self) && run.to() == null) {
+                    store.add(new EpochEntry(self, run.name(), run.epoch(), run.from(), last, NodeDownReason.KILLED));
                 }
             }
         } catch (IOException | RuntimeException unreadable) {
@@ -117,8 +117,8 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    private void note(Entry entry) {
-        if (book.add(entry)) {
+    private void append(JournalEntry entry) {
+        if (store.add(entry)) {
             writeSoon();
         }
     }
@@ -126,7 +126,7 @@ public final class Journal implements AutoCloseable {
     private void writeSoon() {
         if (!closed && waiting.compareAndSet(false, true)) {
             timers.after(
-                    GATHER,
+                    WRITE_DELAY,
                     () -> files.execute(() -> {
                         waiting.set(false);
                         if (!closed) {
@@ -138,7 +138,7 @@ public final class Journal implements AutoCloseable {
 
     private void write() {
         try {
-            Durable.write(file, TextRows.encode(book.rows()));
+            DurableFiles.write(file, TextRows.encode(store.rows()));
             writeFailed = false;
             writes.succeeded();
         } catch (IOException unwritable) {
@@ -164,7 +164,7 @@ public final class Journal implements AutoCloseable {
                 log.debug("cannot update the modification time of the journal", unwritable);
             }
         });
-        timers.after(MARK, this::mark);
+        timers.after(MARK_INTERVAL, this::mark);
     }
 
     Instant now() {
@@ -172,19 +172,19 @@ public final class Journal implements AutoCloseable {
     }
 
     /** Returns whether this node knows of a leader. */
-    boolean leads() {
+    boolean hasLeader() {
         return cluster.status().leader() != null;
     }
 
     /** Collects the entries of all nodes. This node also stores them, so that they survive the loss of the others. */
-    CompletionStage<Told> ask() {
-        return everyone.ask(SUBJECT).thenApply(answers -> {
+    CompletionStage<Collected> collect() {
+        return query.query(SUBJECT).thenApply(answers -> {
             for (List<List<String>> rows : answers.rows().values()) {
-                if (book.add(rows)) {
+                if (store.add(rows)) {
                     writeSoon();
                 }
             }
-            return new Told(book.all(), answers.silent());
+            return new Collected(store.all(), answers.unresponsive());
         });
     }
 

@@ -16,11 +16,11 @@ final class Timeline {
      * The end of a leader's epoch and the end of its term count as one event if they are at most this far apart, which
      * also allows for clock differences.
      */
-    private static final Duration SAME = Duration.ofSeconds(5);
+    private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
 
-    private final List<Term> terms;
-    private final List<Run> runs;
-    private final List<Move> moves;
+    private final List<TermEntry> terms;
+    private final List<EpochEntry> runs;
+    private final List<BridgeMove> moves;
 
     /**
      * One term with its events.
@@ -29,10 +29,10 @@ final class Timeline {
      * @param why null for the current term, or if the reason is unknown
      * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
      */
-    record Chapter(
-            Term term,
+    record TermSummary(
+            TermEntry term,
             @Nullable Instant to,
-            @Nullable Reason why,
+            @Nullable EndReason why,
             @Nullable Duration gap,
             List<Event> events) {}
 
@@ -49,59 +49,60 @@ final class Timeline {
             Instant at,
             String what,
             String about,
-            @Nullable Reason why,
+            @Nullable EndReason why,
             @Nullable String from,
             @Nullable String to,
             @Nullable Duration away) {}
 
     /** @param entries ordered from oldest to newest */
-    Timeline(List<Entry> entries) {
-        terms = of(Term.class, entries).toList();
-        runs = whole(
-                of(Run.class, entries).sorted(Comparator.comparing(Run::epoch)).toList());
-        moves = of(Move.class, entries).toList();
+    Timeline(List<JournalEntry> entries) {
+        terms = of(TermEntry.class, entries).toList();
+        runs = mergeEpochs(of(EpochEntry.class, entries)
+                .sorted(Comparator.comparing(EpochEntry::epoch))
+                .toList());
+        moves = of(BridgeMove.class, entries).toList();
     }
 
     /**
      * Merges consecutive epochs of a node that was briefly unreachable but never declared lost into one period of
      * service. {@code all} is ordered by epoch.
      */
-    private static List<Run> whole(List<Run> all) {
-        Map<String, Run> last = new HashMap<>();
-        List<Run> whole = new ArrayList<>();
-        for (Run run : all) {
-            Run before = last.get(run.node());
+    private static List<EpochEntry> mergeEpochs(List<EpochEntry> all) {
+        Map<String, EpochEntry> last = new HashMap<>();
+        List<EpochEntry> mergeEpochs = new ArrayList<>();
+        for (EpochEntry run : all) {
+            EpochEntry before = last.get(run.node());
             Instant from = run.from();
-            boolean wentOn = before != null
+            boolean continued = before != null
                     && from != null
                     && (before.to() == null || before.to().isAfter(from));
-            if (before != null && wentOn) {
-                whole.remove(before);
-                run = new Run(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.why());
+            if (before != null && continued) {
+                mergeEpochs.remove(before);
+                run = new EpochEntry(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.why());
             }
             last.put(run.node(), run);
-            whole.add(run);
+            mergeEpochs.add(run);
         }
-        return whole;
+        return mergeEpochs;
     }
 
-    private static <T extends Entry> Stream<T> of(Class<T> kind, List<Entry> entries) {
+    private static <T extends JournalEntry> Stream<T> of(Class<T> kind, List<JournalEntry> entries) {
         return entries.stream().filter(kind::isInstance).map(kind::cast);
     }
 
     /** Returns the terms, the latest first, without those that ended before {@code since}. */
-    List<Chapter> chapters(Instant since, int most) {
+    List<TermSummary> summaries(Instant since, int max) {
         List<Event> events = events();
-        List<Chapter> chapters = new ArrayList<>();
-        for (int i = terms.size() - 1; i >= 0 && chapters.size() < most; i--) {
-            Term term = terms.get(i);
-            Term next = i + 1 < terms.size() ? terms.get(i + 1) : null;
+        List<TermSummary> summaries = new ArrayList<>();
+        for (int i = terms.size() - 1; i >= 0 && summaries.size() < max; i--) {
+            TermEntry term = terms.get(i);
+            TermEntry next = i + 1 < terms.size() ? terms.get(i + 1) : null;
             if (next != null && next.at().isBefore(since)) {
                 break;
             }
             Instant from = i == 0 ? Instant.MIN : term.at();
             Instant until = next == null ? Instant.MAX : next.at();
-            chapters.add(chapter(
+            summaries.add(summary(
                     term,
                     next,
                     events.stream()
@@ -110,26 +111,26 @@ final class Timeline {
                                     && !event.at().isBefore(since))
                             .toList()));
         }
-        return chapters;
+        return summaries;
     }
 
-    private Chapter chapter(Term term, @Nullable Term next, List<Event> events) {
+    private TermSummary summary(TermEntry term, @Nullable TermEntry next, List<Event> events) {
         if (next == null) {
-            return new Chapter(term, null, null, null, events);
+            return new TermSummary(term, null, null, null, events);
         }
         Duration gap = next.gap();
-        Run run = last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
+        EpochEntry run = last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
         Instant to = gap != null ? next.at().minus(gap) : run != null ? run.to() : null;
         if (gap == null && to != null) {
             gap = Duration.between(to, next.at());
         }
-        Reason why = run != null && run.why() != null
-                ? Reason.of(run.why())
-                : next.parting() != null ? next.parting() : next.gap() == null ? null : Reason.LATE;
+        EndReason why = run != null && run.why() != null
+                ? EndReason.of(run.why())
+                : next.stepDownReason() != null ? next.stepDownReason() : next.gap() == null ? null : EndReason.LATE;
         // The loss of the leader's node is reported with the term, not as a separate event.
         String name = term.name();
         Instant lost = run == null ? null : run.to();
-        return new Chapter(
+        return new TermSummary(
                 term,
                 to,
                 why,
@@ -143,16 +144,16 @@ final class Timeline {
     /**
      * Returns the leader's epoch that ended with its term. {@code any} means that no node observed when the term ended.
      */
-    private @Nullable Run last(Term term, Instant end, boolean any) {
-        Run last = null;
-        for (Run run : runs) {
+    private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
+        EpochEntry last = null;
+        for (EpochEntry run : runs) {
             Instant to = run.to();
             if (to == null || !run.node().equals(term.leader())) {
                 continue;
             }
             boolean fits = any
                     ? !to.isBefore(term.at()) && !to.isAfter(end)
-                    : Duration.between(to, end).abs().compareTo(SAME) <= 0;
+                    : Duration.between(to, end).abs().compareTo(SAME_EVENT_WINDOW) <= 0;
             last = fits ? run : last;
         }
         return last;
@@ -161,8 +162,8 @@ final class Timeline {
     /** Returns the events, the oldest first. */
     private List<Event> events() {
         List<Event> events = new ArrayList<>();
-        for (Run run : runs) {
-            Run before = runs.stream()
+        for (EpochEntry run : runs) {
+            EpochEntry before = runs.stream()
                     .filter(other -> other.node().equals(run.node()) && other.epoch() < run.epoch())
                     .reduce((earlier, later) -> later)
                     .orElse(null);
@@ -180,10 +181,10 @@ final class Timeline {
                         gone == null || gone.isAfter(from) ? null : Duration.between(gone, from)));
             }
             if (to != null && run.why() != null) {
-                events.add(new Event(to, "node-lost", run.name(), Reason.of(run.why()), null, null, null));
+                events.add(new Event(to, "node-lost", run.name(), EndReason.of(run.why()), null, null, null));
             }
         }
-        for (Move move : moves) {
+        for (BridgeMove move : moves) {
             if (move.to() != null || moves.stream().noneMatch(other -> other.follows(move))) {
                 events.add(new Event(
                         move.at(),

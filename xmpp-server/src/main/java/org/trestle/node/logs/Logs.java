@@ -55,7 +55,7 @@ public final class Logs {
                 && LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME) instanceof Logger root) {
             for (Iterator<Appender<ILoggingEvent>> each = root.iteratorForAppenders(); each.hasNext(); ) {
                 if (each.next() instanceof OutputStreamAppender<ILoggingEvent> stream) {
-                    JsonLines lines = new JsonLines();
+                    JsonLogEncoder lines = new JsonLogEncoder();
                     lines.setContext(root.getLoggerContext());
                     lines.start();
                     stream.setEncoder(lines);

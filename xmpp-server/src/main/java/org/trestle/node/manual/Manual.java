@@ -3,7 +3,7 @@ package org.trestle.node.manual;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.shell.ConsoleClient;
 
 /** Generates the manual pages trestle(1), xmpp(1) and trestle.conf(5). */
@@ -12,9 +12,9 @@ public final class Manual {
 
     private static final Pattern COLUMNS = Pattern.compile("(.*\\S) {2,}(\\S.*)");
 
-    private final List<Verb<?>> verbs;
+    private final List<ConsoleCommand<?>> verbs;
 
-    public Manual(List<Verb<?>> verbs) {
+    public Manual(List<ConsoleCommand<?>> verbs) {
         this.verbs = List.copyOf(verbs);
     }
 
@@ -34,7 +34,8 @@ public final class Manual {
     }
 
     private String trestle() {
-        Roff page = new Roff("trestle", 1, "a highly available XMPP server for conferencing").section("Synopsis");
+        RoffWriter page =
+                new RoffWriter("trestle", 1, "a highly available XMPP server for conferencing").section("Synopsis");
         for (String line : ConsoleClient.usage().lines().toList()) {
             Matcher columns = COLUMNS.matcher(line);
             if (columns.matches()) {
@@ -50,7 +51,7 @@ public final class Manual {
         commands(
                 page,
                 verbs.stream()
-                        .map(verb -> verb.path().get(0))
+                        .map(command -> command.path().get(0))
                         .filter(program -> !program.equals("xmpp"))
                         .distinct()
                         .toList());
@@ -58,26 +59,27 @@ public final class Manual {
     }
 
     private String xmpp() {
-        Roff page = new Roff("xmpp", 1, "manage the users, call bridges, domains and cluster of a Trestle server")
+        RoffWriter page = new RoffWriter(
+                        "xmpp", 1, "manage the users, call bridges, domains and cluster of a Trestle server")
                 .section("Synopsis")
                 .text("xmpp [--node DIR] COMMAND");
         commands(page, List.of("xmpp"));
         return end(page, "trestle(1), trestle.conf(5)");
     }
 
-    private void commands(Roff page, List<String> programs) {
+    private void commands(RoffWriter page, List<String> programs) {
         page.section("Commands");
         for (String program : programs) {
             if (programs.size() > 1) {
-                page.part(program);
+                page.subsection(program);
             }
             verbs.stream()
-                    .filter(verb -> verb.path().get(0).equals(program))
-                    .forEach(verb -> page.entry(List.of(verb.line()), verb.summary()));
+                    .filter(command -> command.path().get(0).equals(program))
+                    .forEach(command -> page.entry(List.of(command.line()), command.summary()));
         }
     }
 
-    private static String end(Roff page, String also) {
+    private static String end(RoffWriter page, String also) {
         return page.section("Options")
                 .entry(List.of("--node DIR"), "the data directory of the node to contact")
                 .entry(List.of("--json"), "prints the result as one JSON object")
@@ -96,7 +98,7 @@ public final class Manual {
     }
 
     private static String configuration() {
-        Roff page = new Roff("trestle.conf", 5, "the configuration of one node of a Trestle server")
+        RoffWriter page = new RoffWriter("trestle.conf", 5, "the configuration of one node of a Trestle server")
                 .section("Description")
                 .text("/etc/trestle/trestle.conf, or the file given with \"trestle run --config FILE\", "
                         + "overrides the defaults listed below. The format is HOCON: write listen.client = "
@@ -111,7 +113,7 @@ public final class Manual {
                                 .toList(),
                         group.description());
             } else if (item instanceof OptionReference.Section section) {
-                page.part(section.name()).text(section.description());
+                page.subsection(section.name()).text(section.description());
             }
         }
         return page.section("See also").text("trestle(1), xmpp(1)").page();

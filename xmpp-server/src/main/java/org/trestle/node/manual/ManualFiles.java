@@ -7,17 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.ConsoleCommand;
 
 /**
  * Writes the manual pages and completion scripts to their standard locations under a directory such as
  * {@code /usr/share}.
  */
-public record ManualFiles(List<Verb<?>> verbs) {
+public record ManualFiles(List<ConsoleCommand<?>> commands) {
     private static final List<String> PROGRAMS = List.of("trestle", "xmpp");
 
     public void write(Path share) throws IOException {
-        Manual manual = new Manual(verbs);
+        Manual manual = new Manual(commands);
         for (String name : Manual.PAGES) {
             int section = Manual.section(name);
             Path folder = Files.createDirectories(share.resolve("man/man" + section));
@@ -28,7 +28,7 @@ public record ManualFiles(List<Verb<?>> verbs) {
         }
         Path folder = Files.createDirectories(share.resolve("bash-completion/completions"));
         for (String program : PROGRAMS) {
-            Files.writeString(folder.resolve(program), Completion.of(verbs));
+            Files.writeString(folder.resolve(program), ShellCompletion.of(commands));
         }
     }
 }

@@ -42,8 +42,8 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /** Creates and verifies keys, certificate signing requests and certificates (RFC 5280, RFC 2986). */
 public final class Certificates {
-    private static final Duration SELF_SIGNED_FOR = Duration.ofDays(825);
-    private static final Duration CLOCKS_DIFFER = Duration.ofHours(1);
+    private static final Duration SELF_SIGNED_VALIDITY = Duration.ofDays(825);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
     private static final int SERIAL_BITS = 127;
     private static final ASN1ObjectIdentifier ACME_IDENTIFIER = new ASN1ObjectIdentifier("1.3.6.1.5.5.7.1.31");
 
@@ -55,7 +55,7 @@ public final class Certificates {
     /** A key with the request for its certificate. */
     public record KeyAndRequest(PrivateKey key, PKCS10CertificationRequest request) {}
 
-    public static KeyAndCertificate selfSigned(Subject subject, Instant now, SecureRandom random) {
+    public static KeyAndCertificate selfSigned(CertificateSubject subject, Instant now, SecureRandom random) {
         return selfSigned(subject, List.of(), now, random);
     }
 
@@ -63,10 +63,10 @@ public final class Certificates {
      * Creates the certificate for an ACME tls-alpn-01 challenge (RFC 8737 section 3). {@code digest} is the digest of
      * the key authorization.
      */
-    public static KeyAndCertificate proof(String name, byte[] digest, Instant now, SecureRandom random) {
+    public static KeyAndCertificate acmeChallenge(String name, byte[] digest, Instant now, SecureRandom random) {
         try {
             return selfSigned(
-                    Subject.of(List.of(name)),
+                    CertificateSubject.of(List.of(name)),
                     List.of(Extension.create(ACME_IDENTIFIER, true, new DEROctetString(digest))),
                     now,
                     random);
@@ -76,14 +76,14 @@ public final class Certificates {
     }
 
     private static KeyAndCertificate selfSigned(
-            Subject subject, List<Extension> more, Instant now, SecureRandom random) {
+            CertificateSubject subject, List<Extension> more, Instant now, SecureRandom random) {
         try {
             KeyPair pair = generate(random);
             X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                             subject.name(),
                             new BigInteger(SERIAL_BITS, random),
-                            Date.from(now.minus(CLOCKS_DIFFER)),
-                            Date.from(now.plus(SELF_SIGNED_FOR)),
+                            Date.from(now.minus(MAX_CLOCK_SKEW)),
+                            Date.from(now.plus(SELF_SIGNED_VALIDITY)),
                             subject.name(),
                             pair.getPublic())
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
@@ -99,7 +99,7 @@ public final class Certificates {
         }
     }
 
-    public static KeyAndRequest request(Subject subject, SecureRandom random) {
+    public static KeyAndRequest request(CertificateSubject subject, SecureRandom random) {
         try {
             KeyPair pair = generate(random);
             ExtensionsGenerator extensions = new ExtensionsGenerator();

@@ -32,8 +32,8 @@ public final class IdentityFiles {
                 .max(Comparator.comparing((X509CertificateHolder each) -> each.isValidOn(Date.from(now)))
                         .thenComparing(X509CertificateHolder::getNotAfter))
                 .orElseThrow();
-        KeyKind kind = KeyKind.of(own.getSubjectPublicKeyInfo().getAlgorithm());
-        if (kind.use() == KeyKind.Use.NOBODY) {
+        KeyAlgorithm kind = KeyAlgorithm.of(own.getSubjectPublicKeyInfo().getAlgorithm());
+        if (kind.support() == KeyAlgorithm.Support.NOBODY) {
             throw new PkiException("the key " + key.name() + " uses " + kind.name()
                     + ", which TLS cannot use here; \"pki csr\" creates a key that every client supports, "
                     + "and a request for its certificate");
@@ -43,14 +43,15 @@ public final class IdentityFiles {
             given.addAll(bundle.readable());
         }
         try {
-            Chain chain = Chain.of(new JcaX509CertificateConverter().getCertificate(own), given, now);
+            CertificateChain chain =
+                    CertificateChain.of(new JcaX509CertificateConverter().getCertificate(own), given, now);
             return new ServerIdentity(
                     new JcaPEMKeyConverter().getPrivateKey(secret),
                     chain.certificates(),
                     key.name(),
                     certificate.name(),
                     bundle == null ? null : bundle.name(),
-                    chain.open());
+                    chain.incomplete());
         } catch (IOException | CertificateException unusable) {
             throw new PkiException(
                     "Java cannot use the key " + key.name() + " with the certificate " + certificate.name() + ": "
@@ -68,7 +69,7 @@ public final class IdentityFiles {
             all.addAll(bundle.certificates());
         }
         List<X509CertificateHolder> own = all.stream()
-                .filter(each -> KeyKind.fits(secret, each.getSubjectPublicKeyInfo()))
+                .filter(each -> KeyAlgorithm.matches(secret, each.getSubjectPublicKeyInfo()))
                 .toList();
         if (own.isEmpty()) {
             throw new PkiException("the key " + key.name() + " does not belong to the certificate " + certificate.name()

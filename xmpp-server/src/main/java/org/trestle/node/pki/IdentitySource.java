@@ -7,36 +7,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.pki.FileArea.Role;
+import org.trestle.node.pki.PkiDirectory.Role;
 import org.trestle.node.settings.NodeState;
 
 /**
  * Provides the key and certificate of a service. In order of precedence, they come from a console command, the
- * configuration or the service's fallback. Only {@link #concern} is thread-safe.
+ * configuration or the service's fallback. Only {@link #problem} is thread-safe.
  */
 public final class IdentitySource {
     private static final Logger log = LoggerFactory.getLogger(IdentitySource.class);
 
-    private final Parts parts;
-    private volatile @Nullable Concern concern;
-    private volatile @Nullable Concern unfollowed;
+    private final Dependencies parts;
+    private volatile @Nullable CertificateProblem problem;
+    private volatile @Nullable CertificateProblem sourceProblem;
 
     /**
      * The dependencies of this class.
      *
-     * @param whose the owner in messages, such as {@code the node's}
-     * @param about the machine-readable owner, as in {@link Concern#about}
+     * @param owner the owner in messages, such as {@code the node's}
+     * @param about the machine-readable owner, as in {@link CertificateProblem#about}
      * @param files the file area in which commands install certificates; null if there are no commands
      * @param configured the files named in the configuration
      * @param fallback the identity to use if none is installed or configured
      */
-    public record Parts(
-            String whose,
+    public record Dependencies(
+            String owner,
             String about,
-            @Nullable FileArea files,
+            @Nullable PkiDirectory files,
             NodeConfig.Tls configured,
             Fallback fallback,
-            Preflight preflight,
+            CertificateValidator preflight,
             Supplier<Instant> clock) {}
 
     /** Creates or loads the fallback identity. */
@@ -45,21 +45,21 @@ public final class IdentitySource {
         ServerIdentity identity() throws PkiException;
     }
 
-    public IdentitySource(Parts parts) {
+    public IdentitySource(Dependencies parts) {
         this.parts = parts;
     }
 
     /** Loads the identity that currently applies. Fails if it is unusable. */
     public ServerIdentity read(NodeState.@Nullable Certificate installed) throws PkiException {
         ServerIdentity found = find(installed);
-        concern = null;
-        unfollowed = null;
+        problem = null;
+        sourceProblem = null;
         return found;
     }
 
     private ServerIdentity find(NodeState.@Nullable Certificate installed) throws PkiException {
         Instant now = parts.clock().get();
-        FileArea files = parts.files();
+        PkiDirectory files = parts.files();
         if (installed != null && files != null) {
             return installed(files, installed, now);
         }
@@ -77,12 +77,13 @@ public final class IdentitySource {
         try {
             ServerIdentity fresh = find(installed);
             if (fresh.certificateFile().equals(present.certificateFile())) {
-                parts.preflight().renewal(present, fresh, domain, parts.clock().get());
+                parts.preflight()
+                        .checkRenewal(present, fresh, domain, parts.clock().get());
             }
-            concern = null;
+            problem = null;
             return fresh;
         } catch (PkiException unusable) {
-            concern = notRenewed(present, String.valueOf(unusable.getMessage()), concern);
+            problem = notRenewed(present, String.valueOf(unusable.getMessage()), problem);
             return present;
         }
     }
@@ -91,54 +92,54 @@ public final class IdentitySource {
      * Installs a new copy of the source files if their content has changed. Returns null if there is no usable new
      * content.
      */
-    public NodeState.@Nullable Certificate follow(
+    public NodeState.@Nullable Certificate installRenewed(
             NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
-        FileArea files = parts.files();
-        if (files == null || installed == null || !Followed.isThere(installed.sources())) {
-            unfollowed = null;
+        PkiDirectory files = parts.files();
+        if (files == null || installed == null || !CertificateSourceFiles.allExist(installed.sources())) {
+            sourceProblem = null;
             return null;
         }
         try {
-            Followed found = Followed.read(installed.sources());
-            if (found.isCopiedIn(installed)) {
-                unfollowed = null;
+            CertificateSourceFiles found = CertificateSourceFiles.read(installed.sources());
+            if (found.isInstalled(installed)) {
+                sourceProblem = null;
                 return null;
             }
             Instant now = parts.clock().get();
-            parts.preflight().renewal(present, found.identity(now), domain, now);
-            unfollowed = null;
+            parts.preflight().checkRenewal(present, found.identity(now), domain, now);
+            sourceProblem = null;
             return found.install(files, installed);
         } catch (PkiException unusable) {
-            unfollowed = notRenewed(present, String.valueOf(unusable.getMessage()), unfollowed);
+            sourceProblem = notRenewed(present, String.valueOf(unusable.getMessage()), sourceProblem);
             return null;
         }
     }
 
-    private Concern notRenewed(ServerIdentity present, String why, @Nullable Concern before) {
-        Concern found = notRenewed(parts.whose(), parts.about(), present, why);
+    private CertificateProblem notRenewed(ServerIdentity present, String why, @Nullable CertificateProblem before) {
+        CertificateProblem found = notRenewed(parts.owner(), parts.about(), present, why);
         if (!found.equals(before)) {
-            log.warn("{} certificate was not replaced: {}", parts.whose(), why);
+            log.warn("{} certificate was not replaced: {}", parts.owner(), why);
         }
         return found;
     }
 
     /** Describes a new certificate that is unusable, so that {@code present} remains in use. */
-    static Concern notRenewed(String whose, String about, ServerIdentity present, String why) {
-        return new Concern(
-                Concern.Kind.NOT_RENEWED,
+    static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String why) {
+        return new CertificateProblem(
+                CertificateProblem.Kind.NOT_RENEWED,
                 about,
-                whose + " certificate is not renewed, and the previous one remains in use until "
+                owner + " certificate is not renewed, and the previous one remains in use until "
                         + present.certificate().getNotAfter().toInstant() + ": " + why,
                 "replace the files with a valid key and certificate; they are reloaded as soon as " + "they change");
     }
 
     /** Returns the reason why a newer certificate is not in use, or null if there is none. Thread-safe. */
-    public @Nullable Concern concern() {
-        Concern found = concern;
-        return found == null ? unfollowed : found;
+    public @Nullable CertificateProblem problem() {
+        CertificateProblem found = problem;
+        return found == null ? sourceProblem : found;
     }
 
-    private static ServerIdentity installed(FileArea files, NodeState.Certificate installed, Instant now)
+    private static ServerIdentity installed(PkiDirectory files, NodeState.Certificate installed, Instant now)
             throws PkiException {
         String folder = installed.folder();
         String bundle = installed.bundle();

@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.bouncycastle.cert.X509CertificateHolder;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -27,13 +27,14 @@ public final class PkiCommands implements Capability {
 
     private static final Fields<List<String>> FILES = Fields.lines("files", Schema.TEXT, name -> name, "no files");
 
-    private static final Fields<List<Held>> OBJECTS = Fields.blocks("objects", Held.FIELDS, "nothing");
+    private static final Fields<List<PkiObjectInfo>> OBJECTS =
+            Fields.blocks("objects", PkiObjectInfo.FIELDS, "nothing");
 
     private final SharedSettings settings;
-    private final NamedFiles files;
+    private final PkiFileResolver files;
     private final SecureRandom random = new SecureRandom();
 
-    public PkiCommands(SharedSettings settings, NamedFiles files) {
+    public PkiCommands(SharedSettings settings, PkiFileResolver files) {
         this.settings = settings;
         this.files = files;
     }
@@ -49,7 +50,7 @@ public final class PkiCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -87,27 +88,27 @@ public final class PkiCommands implements Capability {
                         "pki match",
                         "<key-file> <crt-file>",
                         "checks whether a key belongs to a certificate",
-                        Done.TOLD,
+                        Confirmation.FIELDS,
                         PkiCommands::match),
                 look(
                         "pki verify",
                         "<crt-file> <crt-bundle> [<root>]",
                         "checks whether a certificate chains to a root",
-                        Done.TOLD,
+                        Confirmation.FIELDS,
                         PkiCommands::verify));
     }
 
-    private static CommandDefinition<PkiCommands, Done> change(
-            String words, String usage, String summary, Step<Done> step) {
-        return CommandDefinition.change(words, usage, summary, inWords(step));
+    private static CommandDefinition<PkiCommands, Confirmation> change(
+            String words, String usage, String summary, Step<Confirmation> step) {
+        return CommandDefinition.change(words, usage, summary, withConsoleErrors(step));
     }
 
     private static <R> CommandDefinition<PkiCommands, R> look(
             String words, String usage, String summary, Fields<R> result, Step<R> step) {
-        return CommandDefinition.look(words, usage, summary, result, inWords(step));
+        return CommandDefinition.readOnly(words, usage, summary, result, withConsoleErrors(step));
     }
 
-    private static <R> CommandDefinition.Handler<PkiCommands, R> inWords(Step<R> step) {
+    private static <R> CommandDefinition.Handler<PkiCommands, R> withConsoleErrors(Step<R> step) {
         return (commands, request) -> {
             try {
                 return step.run(commands, request);
@@ -117,53 +118,54 @@ public final class PkiCommands implements Capability {
         };
     }
 
-    private Done csr(Request request) throws PkiException, ConsoleException {
-        FileArea area = files.area();
-        String base = fresh(request.argument(0), ".key", ".csr");
-        Subject subject =
-                Subject.parse(request.arguments().subList(1, request.arguments().size()));
+    private Confirmation csr(Request request) throws PkiException, ConsoleException {
+        PkiDirectory area = files.area();
+        String base = requireUnused(request.argument(0), ".key", ".csr");
+        CertificateSubject subject = CertificateSubject.parse(
+                request.arguments().subList(1, request.arguments().size()));
         Certificates.KeyAndRequest made = Certificates.request(subject, random);
-        return Done.of(
+        return Confirmation.of(
                 "created key file " + area.store(base + ".key", PemText.write(made.key())),
                 "created certificate request " + area.store(base + ".csr", PemText.write(made.request())));
     }
 
-    private Done selfSigned(Request request) throws PkiException, ConsoleException {
-        FileArea area = files.area();
-        String base = fresh(request.argument(0), ".key", ".crt");
+    private Confirmation selfSigned(Request request) throws PkiException, ConsoleException {
+        PkiDirectory area = files.area();
+        String base = requireUnused(request.argument(0), ".key", ".crt");
         List<String> attributes =
                 request.arguments().subList(1, request.arguments().size());
         String domain = settings.domain();
-        Subject subject =
-                attributes.isEmpty() && domain != null ? Subject.of(List.of(domain)) : Subject.parse(attributes);
+        CertificateSubject subject = attributes.isEmpty() && domain != null
+                ? CertificateSubject.of(List.of(domain))
+                : CertificateSubject.parse(attributes);
         Certificates.KeyAndCertificate made = Certificates.selfSigned(subject, Instant.now(), random);
-        return Done.of(
+        return Confirmation.of(
                 "created key file " + area.store(base + ".key", PemText.write(made.key())),
                 "created certificate " + area.store(base + ".crt", PemText.write(made.certificate())));
     }
 
-    private String fresh(String base, String... endings) throws ConsoleException, PkiException {
+    private String requireUnused(String base, String... endings) throws ConsoleException, PkiException {
         for (String ending : endings) {
             files.area().path(base + ending);
             if (files.area().has(base + ending)) {
                 throw new ConsoleException(
-                        Obstacle.CONFLICT, "there is a file " + base + ending + " already; choose another name");
+                        ErrorCategory.CONFLICT, "there is a file " + base + ending + " already; choose another name");
             }
         }
         return base;
     }
 
-    private Done unlock(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation unlock(Request request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
-        String name = LockedKey.unlockedName(file, LockedKey.KEY);
+        String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
-            LockedKey.unlock(file, new char[0]); // throws an exception that describes the actual content
+            EncryptedKeys.unlock(file, new char[0]); // throws an exception that describes the actual content
             throw new ConsoleException(file.name() + " is not locked");
         }
-        LockedKey.Unlocked unlocked = LockedKey.unlockOpen(file);
+        EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);
         if (unlocked == null) {
             String password = request.secret(PASSWORD_FILE, "password", false);
-            unlocked = LockedKey.unlock(file, password.toCharArray());
+            unlocked = EncryptedKeys.unlock(file, password.toCharArray());
         }
         List<String> lines = new ArrayList<>();
         keep(lines, "unlocked key file ", name, file, PemText.write(unlocked.key()));
@@ -171,11 +173,11 @@ public final class PkiCommands implements Capability {
             keep(
                     lines,
                     "its certificates ",
-                    String.valueOf(LockedKey.unlockedName(file, LockedKey.CERTIFICATE)),
+                    String.valueOf(EncryptedKeys.unlockedName(file, EncryptedKeys.CERTIFICATE)),
                     file,
                     PemText.write(unlocked.certificates().toArray()));
         }
-        return Done.of(lines.toArray(String[]::new));
+        return Confirmation.of(lines.toArray(String[]::new));
     }
 
     /**
@@ -184,7 +186,7 @@ public final class PkiCommands implements Capability {
      */
     private void keep(List<String> lines, String what, String name, PkiFile locked, byte[] content)
             throws PkiException {
-        FileArea area = files.area();
+        PkiDirectory area = files.area();
         if (area.has(name)) {
             byte[] present = area.read(name);
             if (!Arrays.equals(present, content) && !Arrays.equals(present, locked.bytes())) {
@@ -199,30 +201,30 @@ public final class PkiCommands implements Capability {
         lines.add(what + area.store(name, content));
     }
 
-    private List<Held> inspect(Request request) throws PkiException, ConsoleException, IOException {
+    private List<PkiObjectInfo> inspect(Request request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
-        List<Held> blocks = new ArrayList<>();
+        List<PkiObjectInfo> blocks = new ArrayList<>();
         for (Object object : file.objects()) {
             if (!(object instanceof X509CertificateHolder)) {
-                blocks.add(Held.of(object));
+                blocks.add(PkiObjectInfo.of(object));
             }
         }
         if (blocks.isEmpty()) {
             for (X509Certificate certificate : file.readable()) {
-                blocks.add(Held.of(certificate));
+                blocks.add(PkiObjectInfo.of(certificate));
             }
         }
         return blocks;
     }
 
-    private Done match(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation match(Request request) throws PkiException, ConsoleException, IOException {
         PkiFile key = files.find(request.terminal(), request.argument(0));
         PkiFile certificate = files.find(request.terminal(), request.argument(1));
         IdentityFiles.ofKey(key, certificate, null);
-        return Done.of("Key and certificate pair match");
+        return Confirmation.of("Key and certificate pair match");
     }
 
-    private Done verify(Request request) throws PkiException, ConsoleException, IOException {
+    private Confirmation verify(Request request) throws PkiException, ConsoleException, IOException {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         PkiFile bundle = files.find(request.terminal(), request.argument(1));
         List<X509Certificate> chain = file.readable();
@@ -242,7 +244,7 @@ public final class PkiCommands implements Capability {
         }
         others.addAll(chain.subList(1, chain.size()));
         Certificates.verify(chain.get(0), others, roots);
-        return Done.of("verified " + file.name() + ": "
+        return Confirmation.of("verified " + file.name() + ": "
                 + chain.get(0).getSubjectX500Principal().getName());
     }
 }

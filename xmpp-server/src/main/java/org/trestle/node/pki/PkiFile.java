@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * formats.
  *
  * @param name the name that the operator knows, for messages
- * @param place the file's full path on this host; null if it has none
+ * @param path the file's full path on this host; null if it has none
  */
-public record PkiFile(String name, byte[] bytes, @Nullable String place) {
+public record PkiFile(String name, byte[] bytes, @Nullable String path) {
 
     public PkiFile(String name, byte[] bytes) {
         this(name, bytes, null);
@@ -53,7 +53,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String place) {
             if (object instanceof PKCS12PfxPdu) {
                 throw locked("is a PKCS #12 file (.pfx, .p12): a key with its certificates, locked with a password");
             }
-            if (LockedKey.is(object)) {
+            if (EncryptedKeys.isEncrypted(object)) {
                 throw locked("is locked with a password");
             }
         }

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.dns.Places;
-import org.trestle.node.dns.Places.Place;
-import org.trestle.node.dns.Resolver;
-import org.trestle.node.people.Everyone;
-import org.trestle.node.people.LoginJournal;
-import org.trestle.node.people.Settled;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.dns.SrvTargets;
+import org.trestle.node.dns.SrvTargets.Target;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
-import org.trestle.turn.journal.Printable;
-import org.trestle.turn.journal.RefusalBook;
+import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * Performs, from every node, the steps by which a call bridge connects, without displacing the real one. Thread-safe.
@@ -31,17 +31,17 @@ import org.trestle.turn.journal.RefusalBook;
 public final class BridgeProbe {
     private static final String SERVICE = "_xmpp-component._tcp.";
     private static final String SUBJECT = "probe.callbridge";
-    private static final Duration LATELY = Duration.ofMinutes(10);
-    private static final long LEADER_MILLIS = 1500;
+    private static final Duration RECENT = Duration.ofMinutes(10);
+    private static final long LEADER_TIMEOUT_MILLIS = 1500;
 
-    private final Parts with;
-    private final Knock knock;
+    private final Parts parts;
+    private final AddressProbe addressProbe;
     private final LongSupplier nanos;
 
-    /** Probes one address as the call bridge and returns the steps; see {@link BridgeKnock#at}. */
+    /** Probes one address as the call bridge and returns the steps; see {@link ComponentPortProbe#at}. */
     @FunctionalInterface
-    interface Knock {
-        List<Step> at(String jid, String domain, String host, InetAddress address, int port);
+    interface AddressProbe {
+        List<ProbeStep> at(String jid, String domain, String host, InetAddress address, int port);
     }
 
     /**
@@ -54,43 +54,43 @@ public final class BridgeProbe {
             SharedSettings settings,
             CallBridges callBridges,
             LoginJournal journal,
-            Settled settled,
-            Resolver resolver,
-            Everyone everyone,
+            ResolvedRefusalTracker settled,
+            DnsResolver resolver,
+            ClusterQuery everyone,
             Executor threads) {}
 
-    public BridgeProbe(Parts with) {
-        this(with, BridgeKnock::at, System::nanoTime);
+    public BridgeProbe(Parts parts) {
+        this(parts, ComponentPortProbe::at, System::nanoTime);
     }
 
-    BridgeProbe(Parts with, Knock knock, LongSupplier nanos) {
-        this.with = with;
-        this.knock = knock;
+    BridgeProbe(Parts parts, AddressProbe addressProbe, LongSupplier nanos) {
+        this.parts = parts;
+        this.addressProbe = addressProbe;
         this.nanos = nanos;
-        with.everyone()
-                .answer(
+        parts.everyone()
+                .register(
                         SUBJECT,
                         name -> here(name)
-                                .thenApply(
-                                        steps -> steps.stream().map(Step::row).toList()));
+                                .thenApply(steps ->
+                                        steps.stream().map(ProbeStep::row).toList()));
     }
 
-    CompletionStage<Everyone.Answers> everywhere(String name) {
-        return with.everyone().ask(SUBJECT, name);
+    CompletionStage<ClusterQuery.Replies> everywhere(String name) {
+        return parts.everyone().query(SUBJECT, name);
     }
 
-    private CompletionStage<List<Step>> here(String name) {
-        String domain = with.settings().domain();
-        CallBridge bridge = with.callBridges().find(name);
+    private CompletionStage<List<ProbeStep>> here(String name) {
+        String domain = parts.settings().domain();
+        CallBridge bridge = parts.callBridges().find(name);
         if (domain == null || bridge == null) {
             String missing = domain == null ? "the domain" : "the call bridge " + name;
             return CompletableFuture.completedFuture(
-                    List.of(Step.failed("secret", "this node does not know " + missing)));
+                    List.of(ProbeStep.failed("secret", "this node does not know " + missing)));
         }
         String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
         String jid = bridge.name() + "." + domain;
-        return Places.of(with.resolver(), SERVICE + ascii)
-                .thenCompose(places -> way(jid, ascii, places))
+        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+                .thenCompose(places -> probeAddresses(jid, ascii, places))
                 .thenCombine(leader(), (steps, leader) -> {
                     steps.add(secret(jid, bridge));
                     steps.add(leader);
@@ -99,42 +99,42 @@ public final class BridgeProbe {
     }
 
     /** Returns a failed step for each node certificate that lacks a name that call bridges use. */
-    CompletionStage<List<Step>> misnamed() {
-        String domain = with.settings().domain();
-        List<CallBridge> known = with.callBridges().list();
+    CompletionStage<List<ProbeStep>> misnamed() {
+        String domain = parts.settings().domain();
+        List<CallBridge> known = parts.callBridges().list();
         if (domain == null || known.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
         String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
-        return Places.of(with.resolver(), SERVICE + ascii)
-                .thenCompose(places -> way(known.get(0).name() + "." + domain, ascii, places))
+        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+                .thenCompose(places -> probeAddresses(known.get(0).name() + "." + domain, ascii, places))
                 .thenApply(steps -> steps.stream()
-                        .filter(step -> !step.success() && step.name().equals(Step.CERTIFICATE))
+                        .filter(step -> !step.success() && step.name().equals(ProbeStep.CERTIFICATE))
                         .toList());
     }
 
     /** Returns whether any call bridge is connected to any node. */
     boolean isAnyConnected() {
-        String domain = with.settings().domain();
-        return with.callBridges().list().stream()
-                .anyMatch(bridge -> !with.cluster()
+        String domain = parts.settings().domain();
+        return parts.callBridges().list().stream()
+                .anyMatch(bridge -> !parts.cluster()
                         .directory()
                         .attachments(bridge.name() + "." + domain)
                         .isEmpty());
     }
 
-    private CompletionStage<List<Step>> way(String jid, String domain, Places places) {
-        List<Step> steps = new ArrayList<>();
-        steps.add(new Step("srv", !places.all().isEmpty(), places.words()));
-        CompletionStage<List<Step>> all = CompletableFuture.completedFuture(steps);
-        for (Place place : places.all()) {
-            CompletionStage<List<Step>> one = place.addresses().isEmpty()
+    private CompletionStage<List<ProbeStep>> probeAddresses(String jid, String domain, SrvTargets places) {
+        List<ProbeStep> steps = new ArrayList<>();
+        steps.add(new ProbeStep("srv", !places.all().isEmpty(), places.description()));
+        CompletionStage<List<ProbeStep>> all = CompletableFuture.completedFuture(steps);
+        for (Target place : places.all()) {
+            CompletionStage<List<ProbeStep>> one = place.addresses().isEmpty()
                     ? CompletableFuture.completedFuture(
-                            List.of(Step.failed("address", place.host() + " has no address")))
+                            List.of(ProbeStep.failed("address", place.host() + " has no address")))
                     : CompletableFuture.supplyAsync(
-                            () -> knock.at(
+                            () -> addressProbe.at(
                                     jid, domain, place.host(), place.addresses().get(0), place.port()),
-                            with.threads());
+                            parts.threads());
             all = all.thenCombine(one, (some, more) -> {
                 some.addAll(more);
                 return some;
@@ -147,40 +147,40 @@ public final class BridgeProbe {
      * Shows the fingerprint of the secret, so that operators can compare the nodes. A call bridge that was recently
      * refused probably has a different secret.
      */
-    private Step secret(String jid, CallBridge bridge) {
+    private ProbeStep secret(String jid, CallBridge bridge) {
         String known = "this node knows the secret " + bridge.fingerprint();
-        boolean isConnected = !with.cluster().directory().attachments(jid).isEmpty();
+        boolean isConnected = !parts.cluster().directory().attachments(jid).isEmpty();
         String refused = isConnected ? null : refused(bridge.name(), jid);
         if (refused != null) {
-            return Step.failed("secret", known + ", and the call bridge was refused here: " + refused);
+            return ProbeStep.failed("secret", known + ", and the call bridge was refused here: " + refused);
         }
-        return Step.done("secret", known + (isConnected ? ", with which the call bridge is connected" : ""));
+        return ProbeStep.done("secret", known + (isConnected ? ", with which the call bridge is connected" : ""));
     }
 
     private @Nullable String refused(String name, String jid) {
-        Instant since = Instant.now().minus(LATELY);
-        String shown = Printable.quoted(jid, RefusalBook.NAME_SHOWN);
-        return with.journal().refusals().stream()
+        Instant since = Instant.now().minus(RECENT);
+        String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
+        return parts.journal().refusals().stream()
                 .filter(line -> line.cause().isOfComponent()
                         && shown.equals(line.username())
                         && line.last().isAfter(since)
-                        && with.settled().isOpen(line.last(), name, jid))
+                        && parts.settled().isUnresolved(line.last(), name, jid))
                 .findFirst()
                 .map(line -> line.detail())
                 .orElse(null);
     }
 
-    private CompletionStage<Step> leader() {
+    private CompletionStage<ProbeStep> leader() {
         long asked = nanos.getAsLong();
-        return with.cluster()
+        return parts.cluster()
                 .tables()
                 .barrier()
                 .handle((done, lost) -> lost == null)
                 .toCompletableFuture() // Time out a private copy, because other callers may wait for the same barrier.
-                .completeOnTimeout(false, LEADER_MILLIS, TimeUnit.MILLISECONDS)
+                .completeOnTimeout(false, LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(there -> there
-                        ? Step.done("leader", "the round trip to the leader took " + millis(asked) + " ms")
-                        : Step.failed("leader", "no leader answers this node; \"xmpp cluster status\" says why"));
+                        ? ProbeStep.done("leader", "the round trip to the leader took " + millis(asked) + " ms")
+                        : ProbeStep.failed("leader", "no leader answers this node; \"xmpp cluster status\" says why"));
     }
 
     private long millis(long since) {

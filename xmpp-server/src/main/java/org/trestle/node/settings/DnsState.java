@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public record DnsState(List<Zone> zones, List<String> records) {
 
     /** The default state, in which the host's resolver configuration applies. */
-    public static final DnsState OF_THE_MACHINE = new DnsState(List.of(), List.of());
+    public static final DnsState SYSTEM_DEFAULT = new DnsState(List.of(), List.of());
 
     /**
      * A forward zone: one server for all names in a domain.
@@ -32,7 +32,7 @@ public record DnsState(List<Zone> zones, List<String> records) {
     }
 
     public DnsState with(Zone zone) {
-        return zones.contains(zone) ? this : new DnsState(and(zones, zone), records);
+        return zones.contains(zone) ? this : new DnsState(append(zones, zone), records);
     }
 
     public DnsState without(Zone zone) {
@@ -40,7 +40,7 @@ public record DnsState(List<Zone> zones, List<String> records) {
     }
 
     public DnsState with(String line) {
-        return records.contains(line) ? this : new DnsState(zones, and(records, line));
+        return records.contains(line) ? this : new DnsState(zones, append(records, line));
     }
 
     public DnsState without(String line) {
@@ -48,7 +48,7 @@ public record DnsState(List<Zone> zones, List<String> records) {
                 zones, records.stream().filter(each -> !each.equals(line)).toList());
     }
 
-    private static <T> List<T> and(List<T> all, T one) {
+    private static <T> List<T> append(List<T> all, T one) {
         return Stream.concat(all.stream(), Stream.of(one)).toList();
     }
 

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 
 /**
  * The settings made with console commands that apply to this node only. They are stored in {@code node.state} in the
@@ -44,7 +44,7 @@ public record NodeState(
 
     /** The settings of a new node, which has XMPP enabled. */
     public static final NodeState NEW = new NodeState(
-            true, List.of(), null, TurnState.AS_CONFIGURED, DnsState.OF_THE_MACHINE, Map.of(), SyslogState.NONE);
+            true, List.of(), null, TurnState.AS_CONFIGURED, DnsState.SYSTEM_DEFAULT, Map.of(), SyslogState.NONE);
 
     /**
      * The names of a certificate's files in the node's file store.
@@ -157,13 +157,13 @@ public record NodeState(
                     config.getStringList("listen"),
                     Certificate.read(config),
                     config.hasPath("turn") ? TurnState.read(config.getConfig("turn")) : TurnState.AS_CONFIGURED,
-                    config.hasPath("dns") ? DnsState.read(config.getConfig("dns")) : DnsState.OF_THE_MACHINE,
+                    config.hasPath("dns") ? DnsState.read(config.getConfig("dns")) : DnsState.SYSTEM_DEFAULT,
                     config.hasPath("domain-files") ? domainFiles(config.getConfigList("domain-files")) : Map.of(),
                     config.hasPath("syslog") ? SyslogState.read(config.getConfig("syslog")) : SyslogState.NONE);
-        } catch (ConfigException damaged) {
+        } catch (ConfigException corrupt) {
             throw new IOException(
-                    file + " is corrupt (" + damaged.getMessage() + "); remove it to start with the default settings",
-                    damaged);
+                    file + " is corrupt (" + corrupt.getMessage() + "); remove it to start with the default settings",
+                    corrupt);
         }
     }
 
@@ -175,7 +175,7 @@ public record NodeState(
 
     /** Writes the settings to disk atomically. */
     public void write(Path data) throws IOException {
-        Durable.write(data.resolve(FILE), text().getBytes(StandardCharsets.UTF_8));
+        DurableFiles.write(data.resolve(FILE), text().getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the content of the settings file. */
@@ -190,7 +190,7 @@ public record NodeState(
         if (!turn.equals(TurnState.AS_CONFIGURED)) {
             values.put("turn", turn.values());
         }
-        if (!dns.equals(DnsState.OF_THE_MACHINE)) {
+        if (!dns.equals(DnsState.SYSTEM_DEFAULT)) {
             values.put("dns", dns.values());
         }
         if (!domainFiles.isEmpty()) {

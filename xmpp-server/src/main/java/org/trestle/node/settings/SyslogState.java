@@ -30,7 +30,7 @@ public record SyslogState(boolean enabled, List<Server> servers) {
             return port;
         }
 
-        public String word() {
+        public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
@@ -53,7 +53,7 @@ public record SyslogState(boolean enabled, List<Server> servers) {
         /** Returns the form that commands accept and display. */
         @Override
         public String toString() {
-            return (host.contains(":") ? "[" + host + "]" : host) + ":" + port + " " + transport.word();
+            return (host.contains(":") ? "[" + host + "]" : host) + ":" + port + " " + transport.label();
         }
 
         private static Server read(Config config) {

@@ -34,7 +34,7 @@ public record TurnState(
     }
 
     /** Returns whether both states have the same listen addresses, TLS port and public address. */
-    public boolean isWhere(TurnState other) {
+    public boolean hasSameAddresses(TurnState other) {
         return Objects.equals(listen, other.listen)
                 && Objects.equals(tlsPort, other.tlsPort)
                 && Objects.equals(publicAddress, other.publicAddress);

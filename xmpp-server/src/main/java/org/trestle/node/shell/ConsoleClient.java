@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConsoleClient {
     static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
     static final String SOCKET = "admin.sock";
-    private static final int LONGEST_SOCKET_NAME = 107;
+    private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String USAGE = """
             trestle run [--config FILE] [--node DIR]   runs a node in the foreground
             trestle prepare                            makes nodes start faster; run it once after installing
@@ -53,7 +53,7 @@ public final class ConsoleClient {
     private final OutputStream out = new FileOutputStream(FileDescriptor.out);
     private final OutputStream err = new FileOutputStream(FileDescriptor.err);
     private final String program;
-    private @Nullable OwnNewFile writing;
+    private @Nullable OperatorFileWriter writing;
 
     /** Returns one line for each program, with its purpose. */
     public static String usage() {
@@ -68,8 +68,8 @@ public final class ConsoleClient {
     public static void main(String[] arguments) throws IOException {
         String program = arguments.length == 0 ? "trestle" : arguments[0];
         ConsoleClient client = new ConsoleClient(program);
-        List<String> typed = Typed.words(arguments);
-        int exit = client.run(typed.subList(Math.min(1, typed.size()), typed.size()));
+        List<String> commandLine = Utf8Input.words(arguments);
+        int exit = client.run(commandLine.subList(Math.min(1, commandLine.size()), commandLine.size()));
         // Nothing is left to clean up, so halt instead of exit saves the time of a JVM shutdown.
         Runtime.getRuntime().halt(exit);
     }
@@ -81,15 +81,15 @@ public final class ConsoleClient {
 
     /** Returns whether a node runs in the data directory, even if the current user may not connect to it. */
     public static boolean isRunning(Path data) {
-        return Absence.listens(data.resolve(SOCKET));
+        return NodeUnreachable.listens(data.resolve(SOCKET));
     }
 
-    private int run(List<String> typed) throws IOException {
-        String named = Typed.variable("TRESTLE_NODE");
+    private int run(List<String> commandLine) throws IOException {
+        String named = Utf8Input.variable("TRESTLE_NODE");
         String directory = named == null ? DEFAULT_DIRECTORY : named;
-        for (int i = 0; i < typed.size(); i++) {
-            String word = typed.get(i);
-            if (!Typed.isWhole(word)) {
+        for (int i = 0; i < commandLine.size(); i++) {
+            String word = commandLine.get(i);
+            if (!Utf8Input.isValid(word)) {
                 return fail("argument "
                         .concat(Integer.toString(i + 1))
                         .concat(" after ")
@@ -101,43 +101,50 @@ public final class ConsoleClient {
             }
             if (word.startsWith("--node=")) {
                 directory = word.substring("--node=".length());
-                typed.remove(i--);
+                commandLine.remove(i--);
             } else if (word.equals("--node")) {
-                if (i + 1 == typed.size()) {
+                if (i + 1 == commandLine.size()) {
                     return fail("--node must be followed by the data directory of a node");
                 }
-                directory = typed.get(i + 1);
-                typed.remove(i + 1);
-                typed.remove(i--);
+                directory = commandLine.get(i + 1);
+                commandLine.remove(i + 1);
+                commandLine.remove(i--);
             }
         }
-        if (!typed.isEmpty() && typed.get(0).equals("--version")) {
+        if (!commandLine.isEmpty() && commandLine.get(0).equals("--version")) {
             return version();
         }
-        if (program.equals("trestle") && asksForHelp(typed) && typed.size() < 2) {
+        if (program.equals("trestle") && asksForHelp(commandLine) && commandLine.size() < 2) {
             out.write(utf8(USAGE));
         }
-        if (program.equals("trestle") && !typed.isEmpty() && isManual(typed.get(0)) && !typed.contains("--help")) {
-            return whole("manual", typed, "the manual is missing");
+        if (program.equals("trestle")
+                && !commandLine.isEmpty()
+                && isManual(commandLine.get(0))
+                && !commandLine.contains("--help")) {
+            return withAllJars("manual", commandLine, "the manual is missing");
         }
-        return run(Typed.path(directory).toAbsolutePath().normalize(), typed);
+        return run(Utf8Input.path(directory).toAbsolutePath().normalize(), commandLine);
     }
 
-    private int run(Path directory, List<String> typed) throws IOException {
+    private int run(Path directory, List<String> commandLine) throws IOException {
         Path socket = directory.resolve(SOCKET);
-        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_NAME) {
+        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
             return fail("the path of the data directory is too long for a Unix socket: ".concat(directory.toString()));
         }
-        if (!Pulse.isFelt(directory)) {
-            return unanswered(typed, Pulse.words(directory).concat(": ").concat(Pulse.cure(directory)));
+        if (!ResponsivenessProbe.responds(directory)) {
+            return withoutNode(
+                    commandLine,
+                    ResponsivenessProbe.description(directory)
+                            .concat(": ")
+                            .concat(ResponsivenessProbe.remedy(directory)));
         }
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
             } catch (IOException refused) {
-                return unanswered(typed, Absence.why(program, directory, socket));
+                return withoutNode(commandLine, NodeUnreachable.explain(program, directory, socket));
             }
-            return converse(channel, typed);
+            return exchange(channel, commandLine);
         } catch (IOException gone) {
             return fail("the node in "
                     .concat(directory.toString())
@@ -146,14 +153,14 @@ public final class ConsoleClient {
     }
 
     /** Recognizes the same requests for help as a node does. */
-    private boolean asksForHelp(List<String> typed) {
-        if (typed.isEmpty()) {
+    private boolean asksForHelp(List<String> commandLine) {
+        if (commandLine.isEmpty()) {
             return program.equals("trestle");
         }
-        return typed.contains("--help")
-                || typed.contains("-h")
-                || typed.get(0).equals("help")
-                || typed.get(typed.size() - 1).equals("help");
+        return commandLine.contains("--help")
+                || commandLine.contains("-h")
+                || commandLine.get(0).equals("help")
+                || commandLine.get(commandLine.size() - 1).equals("help");
     }
 
     private static boolean isManual(String word) {
@@ -161,15 +168,15 @@ public final class ConsoleClient {
     }
 
     /** Handles a command that no node answered. Help works without a node and lists every command of this version. */
-    private int unanswered(List<String> typed, String why) throws IOException {
-        return asksForHelp(typed) ? whole("show", typed, why) : fail(why);
+    private int withoutNode(List<String> commandLine, String why) throws IOException {
+        return asksForHelp(commandLine) ? withAllJars("show", commandLine, why) : fail(why);
     }
 
-    private int whole(String method, List<String> typed, String why) throws IOException {
+    private int withAllJars(String method, List<String> commandLine, String why) throws IOException {
         try {
-            return (Integer) Class.forName("org.trestle.node.Help", true, whole())
+            return (Integer) Class.forName("org.trestle.node.Help", true, withAllJars())
                     .getMethod(method, String.class, List.class, OutputStream.class)
-                    .invoke(null, program, typed, out);
+                    .invoke(null, program, commandLine, out);
         } catch (ReflectiveOperationException | LinkageError alone) {
             return fail(why);
         }
@@ -179,7 +186,7 @@ public final class ConsoleClient {
      * Returns a loader for all jars beside this program's jar. Putting them on the class path would slow down every
      * command.
      */
-    private static ClassLoader whole() throws IOException {
+    private static ClassLoader withAllJars() throws IOException {
         Path own = Path.of(System.getProperty("java.class.path"));
         if (!Files.isRegularFile(own)) {
             return ConsoleClient.class.getClassLoader();
@@ -194,9 +201,9 @@ public final class ConsoleClient {
         return new URLClassLoader(jars.toArray(new URL[0]), ClassLoader.getPlatformClassLoader());
     }
 
-    private int converse(SocketChannel channel, List<String> typed) throws IOException {
+    private int exchange(SocketChannel channel, List<String> commandLine) throws IOException {
         try {
-            return answerAll(channel, typed);
+            return answerAll(channel, commandLine);
         } finally {
             if (writing != null) {
                 writing.end();
@@ -204,12 +211,12 @@ public final class ConsoleClient {
         }
     }
 
-    private int answerAll(SocketChannel channel, List<String> typed) throws IOException {
-        byte[][] parts = new byte[typed.size() + 2][];
+    private int answerAll(SocketChannel channel, List<String> commandLine) throws IOException {
+        byte[][] parts = new byte[commandLine.size() + 2][];
         parts[0] = utf8(program);
         parts[1] = utf8(System.getProperty("user.dir"));
-        for (int i = 0; i < typed.size(); i++) {
-            parts[i + 2] = utf8(typed.get(i));
+        for (int i = 0; i < commandLine.size(); i++) {
+            parts[i + 2] = utf8(commandLine.get(i));
         }
         ConsoleFrames.send(channel, ConsoleFrames.COMMAND, ConsoleFrames.join(parts));
         while (true) {
@@ -239,25 +246,25 @@ public final class ConsoleClient {
         byte[] answer;
         try {
             if (type == ConsoleFrames.READ) {
-                answer = OwnFiles.read(ConsoleFrames.text(asked));
+                answer = OperatorFiles.read(ConsoleFrames.text(asked));
             } else if (type == ConsoleFrames.ASK) {
                 answer = ask(ConsoleFrames.text(asked));
-            } else if (type == ConsoleFrames.PIECE) {
+            } else if (type == ConsoleFrames.READ_CHUNK) {
                 byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(asked));
-                answer = OwnFiles.piece(
+                answer = OperatorFiles.chunk(
                         new String(parts[0], StandardCharsets.UTF_8),
                         ByteBuffer.wrap(parts[1]).getLong());
             } else if (type == ConsoleFrames.CREATE) {
                 byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(asked));
-                writing = OwnNewFile.open(new String(parts[0], StandardCharsets.UTF_8), parts[1].length > 0);
+                writing = OperatorFileWriter.open(new String(parts[0], StandardCharsets.UTF_8), parts[1].length > 0);
                 answer = new byte[0];
             } else if (type == ConsoleFrames.FINISH && writing != null) {
                 answer = utf8(writing.finish());
             } else {
-                throw new Refusal(
+                throw new TerminalException(
                         "this program is older than the node; use the program that was installed with the node");
             }
-        } catch (Refusal refusal) {
+        } catch (TerminalException refusal) {
             ConsoleFrames.send(channel, ConsoleFrames.REFUSAL, String.valueOf(refusal.getMessage()));
             return;
         }
@@ -266,7 +273,7 @@ public final class ConsoleClient {
 
     @SuppressWarnings(
             "SystemConsoleNull") // The launcher sets -Djdk.console=java.base, so the console can still be null.
-    static byte[] ask(String prompt) throws Refusal {
+    static byte[] ask(String prompt) throws TerminalException {
         // The console reads its encoding once, when it is first created. The name of the property depends on the Java
         // version.
         System.setProperty("sun.stdout.encoding", "UTF-8");
@@ -274,15 +281,15 @@ public final class ConsoleClient {
         System.setProperty("stdin.encoding", "UTF-8");
         java.io.Console console = System.console();
         if (console == null) {
-            throw new Refusal("there is no terminal to prompt on");
+            throw new TerminalException("there is no terminal to prompt on");
         }
         char[] line = console.readPassword("%s", prompt);
         if (line == null) {
-            throw new Refusal("nothing was typed");
+            throw new TerminalException("nothing was typed");
         }
         String text = new String(line);
-        if (!Typed.isWhole(text)) {
-            throw new Refusal("the input is not valid UTF-8; set the terminal to UTF-8");
+        if (!Utf8Input.isValid(text)) {
+            throw new TerminalException("the input is not valid UTF-8; set the terminal to UTF-8");
         }
         return utf8(text);
     }

@@ -1,39 +1,39 @@
 package org.trestle.node.shell;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 
 /** A command failed. The message tells the operator what failed, why, and what to type next. */
 public final class ConsoleException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Null stands for {@link Obstacle#INVALID}, because that class is not in the only jar that the console programs
+     * Null stands for {@link ErrorCategory#INVALID}, because that class is not in the only jar that the console programs
      * load.
      */
-    private final @Nullable Obstacle obstacle;
+    private final @Nullable ErrorCategory category;
 
     public ConsoleException(String message) {
         super(message);
-        this.obstacle = null;
+        this.category = null;
     }
 
     public ConsoleException(String message, Throwable cause) {
         super(message, cause);
-        this.obstacle = null;
+        this.category = null;
     }
 
-    public ConsoleException(Obstacle obstacle, String message) {
+    public ConsoleException(ErrorCategory category, String message) {
         super(message);
-        this.obstacle = obstacle;
+        this.category = category;
     }
 
-    public ConsoleException(Obstacle obstacle, String message, Throwable cause) {
+    public ConsoleException(ErrorCategory category, String message, Throwable cause) {
         super(message, cause);
-        this.obstacle = obstacle;
+        this.category = category;
     }
 
-    public Obstacle obstacle() {
-        return obstacle == null ? Obstacle.INVALID : obstacle;
+    public ErrorCategory category() {
+        return category == null ? ErrorCategory.INVALID : category;
     }
 }

@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
  */
 final class ConsoleFrames {
     /** The maximum size of a frame in bytes, which also limits the size of a file. */
-    static final int LIMIT = 16 << 20;
+    static final int MAX_FRAME_BYTES = 16 << 20;
 
     /** From node to client: standard output, standard error, and the exit status in one byte. */
     static final byte OUT = 'o';
@@ -31,7 +31,7 @@ final class ConsoleFrames {
     static final byte ASK = 'a';
 
     /** From node to client: read a chunk of a large file (by name and offset). */
-    static final byte PIECE = 'p';
+    static final byte READ_CHUNK = 'p';
 
     /**
      * From node to client: create a file (name, and whether it may replace one), append content (not answered), and
@@ -48,12 +48,12 @@ final class ConsoleFrames {
     static final byte ANSWER = 'A';
     static final byte REFUSAL = 'R';
 
-    private static final int HEADER = 5;
+    private static final int HEADER_BYTES = 5;
 
     private ConsoleFrames() {}
 
     static void send(SocketChannel channel, byte type, byte[] content) throws IOException {
-        ByteBuffer frame = ByteBuffer.allocate(HEADER + content.length);
+        ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES + content.length);
         frame.put(type).putInt(content.length).put(content).flip();
         while (frame.hasRemaining()) {
             channel.write(frame);
@@ -69,10 +69,10 @@ final class ConsoleFrames {
      * connection.
      */
     static ByteBuffer receive(SocketChannel channel) throws IOException {
-        ByteBuffer header = read(channel, ByteBuffer.allocate(HEADER));
+        ByteBuffer header = read(channel, ByteBuffer.allocate(HEADER_BYTES));
         byte type = header.get();
         int length = header.getInt();
-        if (length < 0 || length > LIMIT) {
+        if (length < 0 || length > MAX_FRAME_BYTES) {
             throw new IOException(
                     "invalid frame length of ".concat(Integer.toString(length)).concat(" bytes"));
         }

@@ -33,7 +33,7 @@ public final class ConsoleServer implements AutoCloseable {
     public static final String SOCKET = "admin.sock";
 
     private static final Logger log = LoggerFactory.getLogger(ConsoleServer.class);
-    private static final int LONGEST_SOCKET_NAME = 107;
+    private static final int MAX_SOCKET_PATH_BYTES = 107;
 
     /** Resolving a user name needs a file descriptor too. If none is available, root is reported by its numeric ID. */
     private static final Set<String> ROOT = Set.of("root", "0");
@@ -43,16 +43,16 @@ public final class ConsoleServer implements AutoCloseable {
     /**
      * The number of additional threads that refuse commands beyond the limit. Further connections are simply closed.
      */
-    private static final int TURNING_AWAY = 4;
+    private static final int REFUSAL_THREADS = 4;
 
     private final Path socket;
     private final Console console;
     private final int limit;
     private final ServerSocketChannel listener;
     private final ThreadPoolExecutor executor;
-    private final Semaphore places;
-    private final AcceptRest rests = new AcceptRest();
-    private final Reserve reserve = new Reserve();
+    private final Semaphore permits;
+    private final ConsoleAcceptBackoff backoff = new ConsoleAcceptBackoff();
+    private final SpareDescriptor reserve = new SpareDescriptor();
     private final Set<SocketChannel> open = ConcurrentHashMap.newKeySet();
 
     private ConsoleServer(Path socket, Console console, int limit, ServerSocketChannel listener) {
@@ -60,10 +60,10 @@ public final class ConsoleServer implements AutoCloseable {
         this.console = console;
         this.limit = limit;
         this.listener = listener;
-        this.places = new Semaphore(limit);
+        this.permits = new Semaphore(limit);
         AtomicInteger count = new AtomicInteger();
         this.executor = new ThreadPoolExecutor(
-                0, limit + TURNING_AWAY, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
+                0, limit + REFUSAL_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
                     Thread thread = new Thread(task, "console-" + count.incrementAndGet());
                     thread.setDaemon(true);
                     return thread;
@@ -78,9 +78,9 @@ public final class ConsoleServer implements AutoCloseable {
      */
     public static ConsoleServer open(Path directory, int limit, Console console) throws ConsoleException {
         Path socket = directory.resolve(SOCKET);
-        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_NAME) {
+        if (socket.toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH_BYTES) {
             throw new ConsoleException("the path of the data directory is too long for a Unix socket (" + socket
-                    + "); use a path of at most " + (LONGEST_SOCKET_NAME - SOCKET.length() - 1) + " bytes");
+                    + "); use a path of at most " + (MAX_SOCKET_PATH_BYTES - SOCKET.length() - 1) + " bytes");
         }
         try {
             Files.deleteIfExists(socket);
@@ -102,28 +102,28 @@ public final class ConsoleServer implements AutoCloseable {
         while (listener.isOpen()) {
             try {
                 SocketChannel channel = listener.accept();
-                rests.taken();
-                if (ours(channel)) {
+                backoff.accepted();
+                if (isAuthorized(channel)) {
                     open.add(channel);
-                    take(channel);
+                    dispatch(channel);
                 } else {
                     channel.close();
                 }
             } catch (AsynchronousCloseException closing) {
                 return;
             } catch (IOException failed) {
-                Duration rest = rests.failed(failed);
-                if (!isGiven()) {
-                    rests.rest(rest);
+                Duration rest = backoff.failed(failed);
+                if (!releaseSpareDescriptor()) {
+                    backoff.pause(rest);
                 }
             }
         }
     }
 
     /** Releases the spare file descriptor for the pending connection, and returns whether there was one. */
-    private boolean isGiven() {
+    private boolean releaseSpareDescriptor() {
         try {
-            return reserve.give();
+            return reserve.release();
         } catch (IOException unusable) {
             return false;
         }
@@ -133,13 +133,13 @@ public final class ConsoleServer implements AutoCloseable {
      * Returns whether the peer is root or the node's own user. The socket's file mode enforces this too, but is set
      * only after binding.
      */
-    private boolean ours(SocketChannel channel) throws IOException {
+    private boolean isAuthorized(SocketChannel channel) throws IOException {
         UserPrincipal user =
                 channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user();
         return ROOT.contains(user.getName()) || user.equals(Files.getOwner(socket));
     }
 
-    private void take(SocketChannel channel) throws IOException {
+    private void dispatch(SocketChannel channel) throws IOException {
         try {
             executor.execute(() -> serve(channel));
         } catch (RejectedExecutionException full) {
@@ -155,17 +155,17 @@ public final class ConsoleServer implements AutoCloseable {
             ConsoleFrames.send(channel, ConsoleFrames.EXIT, new byte[] {(byte) run(invocation, terminal)});
         } catch (IOException gone) {
             log.debug("console: the client disconnected before the command ended: {}", gone.getMessage());
-        } catch (RuntimeException ours) {
+        } catch (RuntimeException isAuthorized) {
             // This is the last handler on the thread. The command fails, and the console keeps running.
-            log.error("console: a command failed unexpectedly", ours);
+            log.error("console: a command failed unexpectedly", isAuthorized);
         } finally {
             open.remove(channel);
-            reserve.keep();
+            reserve.acquire();
         }
     }
 
     private int run(Invocation invocation, Terminal terminal) throws IOException {
-        if (!places.tryAcquire()) {
+        if (!permits.tryAcquire()) {
             terminal.err("FAILURE: " + limit
                     + " console commands are already running on this node; try again in a moment\n");
             return 1;
@@ -173,14 +173,14 @@ public final class ConsoleServer implements AutoCloseable {
         try {
             return console.run(invocation, terminal);
         } finally {
-            places.release();
+            permits.release();
         }
     }
 
     /** Stops listening and interrupts the commands that are still running. */
     @Override
     public void close() {
-        rests.close();
+        backoff.close();
         try {
             listener.close();
             reserve.close();

@@ -6,41 +6,43 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
 /** The operator's terminal for a command that runs without a node. */
-public record LocalTerminal(OutputStream shown, OutputStream beside) implements Terminal {
+public record LocalTerminal(OutputStream stdout, OutputStream stderr) implements Terminal {
 
     @Override
     public void out(String text) throws IOException {
-        shown.write(text.getBytes(StandardCharsets.UTF_8));
+        stdout.write(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public void err(String text) throws IOException {
-        beside.write(text.getBytes(StandardCharsets.UTF_8));
+        stderr.write(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public byte[] file(String name) throws ConsoleException {
-        return own(() -> OwnFiles.read(name));
+        return access(() -> OperatorFiles.read(name));
     }
 
     @Override
     public InputStream open(String name) throws IOException, ConsoleException {
-        return name.equals("-") ? Terminal.super.open(name) : Pieces.of(from -> own(() -> OwnFiles.piece(name, from)));
+        return name.equals("-")
+                ? Terminal.super.open(name)
+                : ChunkedFileStream.of(from -> access(() -> OperatorFiles.chunk(name, from)));
     }
 
     @Override
     public String secret(String prompt) throws ConsoleException {
-        return new String(own(() -> ConsoleClient.ask(prompt)), StandardCharsets.UTF_8);
+        return new String(access(() -> ConsoleClient.ask(prompt)), StandardCharsets.UTF_8);
     }
 
-    private interface Own {
-        byte[] get() throws Refusal;
+    private interface LocalAccess {
+        byte[] get() throws TerminalException;
     }
 
-    private static byte[] own(Own what) throws ConsoleException {
+    private static byte[] access(LocalAccess what) throws ConsoleException {
         try {
             return what.get();
-        } catch (Refusal refusal) {
+        } catch (TerminalException refusal) {
             throw new ConsoleException(String.valueOf(refusal.getMessage()), refusal);
         }
     }

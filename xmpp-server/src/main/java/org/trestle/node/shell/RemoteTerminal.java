@@ -56,7 +56,7 @@ final class RemoteTerminal implements Terminal {
     }
 
     @Override
-    public @Nullable String place(String name) {
+    public @Nullable String localPath(String name) {
         if (name.equals("-")) {
             return null;
         }
@@ -68,8 +68,8 @@ final class RemoteTerminal implements Terminal {
         if (name.equals("-")) {
             return Terminal.super.open(name);
         }
-        return Pieces.of(place -> ask(
-                ConsoleFrames.PIECE,
+        return ChunkedFileStream.of(place -> ask(
+                ConsoleFrames.READ_CHUNK,
                 ConsoleFrames.join(
                         name.getBytes(StandardCharsets.UTF_8),
                         ByteBuffer.allocate(Long.BYTES).putLong(place).array())));

@@ -25,13 +25,13 @@ public interface Terminal {
     }
 
     /**
-     * Returns the content of a file, at most {@value ConsoleFrames#LIMIT} bytes. The name {@code -} means standard
+     * Returns the content of a file, at most {@value ConsoleFrames#MAX_FRAME_BYTES} bytes. The name {@code -} means standard
      * input.
      */
     byte[] file(String name) throws IOException, ConsoleException;
 
     /** Returns the absolute path of what {@link #file} reads if the file is on the node's host, and null otherwise. */
-    default @Nullable String place(String name) {
+    default @Nullable String localPath(String name) {
         return null;
     }
 
@@ -55,7 +55,7 @@ public interface Terminal {
      * Returns the secret for {@code option} if the transport sends secrets together with the command, as HTTPS does.
      * Returns null if the transport prompts for secrets.
      */
-    default @Nullable String given(String option) throws ConsoleException {
+    default @Nullable String suppliedSecret(String option) throws ConsoleException {
         return null;
     }
 }

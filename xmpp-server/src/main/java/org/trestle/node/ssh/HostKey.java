@@ -14,7 +14,7 @@ import org.apache.sshd.common.config.keys.writer.openssh.OpenSSHKeyPairResourceW
 import org.apache.sshd.common.digest.BuiltinDigests;
 import org.apache.sshd.common.keyprovider.KeyPairProvider;
 import org.apache.sshd.common.util.security.SecurityUtils;
-import org.trestle.cluster.disk.Durable;
+import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -43,7 +43,7 @@ public final class HostKey {
                 Files.createDirectory(
                         folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
-            Durable.write(file, text.toByteArray());
+            DurableFiles.write(file, text.toByteArray());
             return new HostKey(made);
         } catch (IOException | GeneralSecurityException unusable) {
             throw new ConsoleException(

@@ -13,32 +13,35 @@ import org.jline.reader.Parser;
 import org.jline.reader.Reference;
 import org.jline.reader.impl.history.DefaultHistory;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.CommandWords;
+import org.trestle.node.console.CommandMatcher;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Suggestions;
 import org.trestle.node.console.Suggestions.Suggestion;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * The interactive prompt, with Tab completion, {@code ?} help and a session history that omits lines that may contain
  * secrets.
  */
 final class Prompt {
-    private static final int MOST_LINES = 500;
+    private static final int MAX_HISTORY_LINES = 500;
 
     private final String text;
-    private final Screen screen;
+    private final SshTerminal screen;
     private final Help help;
     private final LineReader reader;
-    private Verb.Right right = Verb.Right.LOOK;
+    private ConsoleCommand.Permission right = ConsoleCommand.Permission.LOOK;
 
     /** The available commands and argument values. */
-    record Help(List<Verb<?>> verbs, Suggestions.Values values) {
-        Suggestions of(Verb.Right right) {
+    record Help(List<ConsoleCommand<?>> verbs, Suggestions.Values values) {
+        Suggestions of(ConsoleCommand.Permission right) {
             return new Suggestions(
-                    verbs.stream().filter(verb -> right.covers(verb.right())).toList(), values);
+                    verbs.stream()
+                            .filter(verb -> right.covers(verb.permission()))
+                            .toList(),
+                    values);
         }
 
         /**
@@ -46,17 +49,17 @@ final class Prompt {
          * with a secret.
          */
         boolean isSecret(List<String> typed) {
-            CommandWords commands = new CommandWords(verbs);
+            CommandMatcher commands = new CommandMatcher(verbs);
             List<String> words;
             try {
-                words = commands.inFull(typed);
+                words = commands.expandAbbreviations(typed);
             } catch (ConsoleException ambiguous) {
                 words = typed;
             }
             return isSecret(commands.find(words), words.size());
         }
 
-        private boolean isSecret(@Nullable Verb<?> meant, int words) {
+        private boolean isSecret(@Nullable ConsoleCommand<?> meant, int words) {
             return verbs.stream()
                     .filter(verb -> meant == null || meant.equals(verb))
                     .anyMatch(verb -> {
@@ -72,35 +75,35 @@ final class Prompt {
         }
     }
 
-    Prompt(String node, Screen screen, Help help) {
-        this.text = Printable.of(node) + "> ";
+    Prompt(String node, SshTerminal screen, Help help) {
+        this.text = TerminalEscaper.of(node) + "> ";
         this.screen = screen;
         this.help = help;
         this.reader = LineReaderBuilder.builder()
                 .terminal(screen.terminal())
-                .parser(TypedLines.PARSER)
+                .parser(CommandLineRunner.PARSER)
                 .completer((same, line, candidates) -> complete(line, candidates))
-                .history(new Remembered())
-                .variable(LineReader.HISTORY_SIZE, MOST_LINES)
+                .history(new SecretFreeHistory())
+                .variable(LineReader.HISTORY_SIZE, MAX_HISTORY_LINES)
                 .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                 .option(LineReader.Option.CASE_INSENSITIVE, true)
                 .build();
-        reader.getWidgets().put("what-next", this::explain);
+        reader.getWidgets().put("what-next", this::showHelp);
         for (KeyMap<Binding> keys : reader.getKeyMaps().values()) {
             keys.bind(new Reference("what-next"), "?");
         }
     }
 
-    String read(Verb.Right who) {
-        right = who;
+    String read(ConsoleCommand.Permission callerRight) {
+        right = callerRight;
         return reader.readLine(text);
     }
 
     /** The command history, which is kept in memory for the duration of the session. */
-    private final class Remembered extends DefaultHistory {
+    private final class SecretFreeHistory extends DefaultHistory {
         @Override
         public void add(Instant time, String line) {
-            if (!line.isBlank() && !help.isSecret(TypedLines.words(line))) {
+            if (!line.isBlank() && !help.isSecret(CommandLineRunner.words(line))) {
                 super.add(time, line);
             }
         }
@@ -112,7 +115,7 @@ final class Prompt {
         for (Suggestion next : help.of(right).next(before, start)) {
             String word = next.word();
             if (word != null) {
-                candidates.add(new Candidate(Printable.of(word)));
+                candidates.add(new Candidate(TerminalEscaper.of(word)));
             }
         }
     }
@@ -121,8 +124,8 @@ final class Prompt {
      * Shows help as soon as {@code ?} is typed, leaving the line unchanged. Inside an argument, {@code ?} is an
      * ordinary character.
      */
-    private boolean explain() {
-        ParsedLine line = TypedLines.PARSER.parse(
+    private boolean showHelp() {
+        ParsedLine line = CommandLineRunner.PARSER.parse(
                 reader.getBuffer().upToCursor(), reader.getBuffer().cursor(), Parser.ParseContext.COMPLETE);
         List<String> before = line.words().subList(0, line.wordIndex());
         List<Suggestion> next = help.of(right).next(before, line.word());
@@ -133,12 +136,12 @@ final class Prompt {
         int width = next.stream().mapToInt(each -> each.shown().length()).max().orElse(0);
         String shown = next.stream()
                 .map(each -> ("  " + each.shown()
-                                + " ".repeat(width - each.shown().length() + 2) + each.words())
+                                + " ".repeat(width - each.shown().length() + 2) + each.description())
                         .stripTrailing())
                 .collect(Collectors.joining("\n"));
-        reader.printAbove(FittedText.of(
-                text + Printable.of(reader.getBuffer().toString()) + "?\n"
-                        + (next.isEmpty() ? "  no further arguments" : Printable.lines(shown)),
+        reader.printAbove(LineWrapper.of(
+                text + TerminalEscaper.of(reader.getBuffer().toString()) + "?\n"
+                        + (next.isEmpty() ? "  no further arguments" : TerminalEscaper.lines(shown)),
                 screen.width()));
         return true;
     }

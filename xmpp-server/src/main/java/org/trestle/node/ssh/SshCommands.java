@@ -9,7 +9,7 @@ import org.apache.sshd.common.config.keys.AuthorizedKeyEntry;
 import org.apache.sshd.common.config.keys.KeyUtils;
 import org.apache.sshd.common.config.keys.PublicKeyEntry;
 import org.apache.sshd.common.digest.BuiltinDigests;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.accounts.SshAccess;
@@ -17,23 +17,23 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
 public final class SshCommands implements Capability {
-    private record Standing(String state, int port, String fingerprint, List<String> names) {}
+    private record SshStatus(String state, int port, String fingerprint, List<String> names) {}
 
-    private static final Fields<Standing> STANDING = Fields.<Standing>of()
-            .with("SSH", "state", Schema.TEXT, Standing::state)
-            .with("Port", "port", Schema.NUMBER, Standing::port)
-            .with("Key of this node", "fingerprint", Schema.TEXT, Standing::fingerprint)
-            .with("Accounts", "accounts", Schema.list(Schema.TEXT), Standing::names);
+    private static final Fields<SshStatus> STATUS = Fields.<SshStatus>of()
+            .with("SSH", "state", Schema.TEXT, SshStatus::state)
+            .with("Port", "port", Schema.NUMBER, SshStatus::port)
+            .with("Key of this node", "fingerprint", Schema.TEXT, SshStatus::fingerprint)
+            .with("Accounts", "accounts", Schema.list(Schema.TEXT), SshStatus::names);
 
     /** @param line the key in {@code authorized_keys} format */
     private record Key(String fingerprint, String kind, String comment, String line) {}
@@ -51,7 +51,7 @@ public final class SshCommands implements Capability {
     private final Parts with;
 
     /** The dependencies of the commands. */
-    public record Parts(Cluster cluster, Operators operators, SshAccess access, SshPlace place) {}
+    public record Parts(Cluster cluster, Operators operators, SshAccess access, SshPortState place) {}
 
     public SshCommands(Parts with) {
         this.with = with;
@@ -63,28 +63,28 @@ public final class SshCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<SshCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "user ssh",
                         "",
                         "shows whether SSH is served, the key that clients know this node by, and who may log in",
-                        STANDING,
+                        STATUS,
                         SshCommands::show),
                 CommandDefinition.change(
                         "user ssh enable",
                         "<name>",
                         "lets an account without XMPP log in with SSH, on all nodes",
-                        (commands, request) -> commands.give(request, true)),
+                        (commands, request) -> commands.setAccess(request, true)),
                 CommandDefinition.change(
                         "user ssh disable",
                         "<name>",
                         "lets it log in no longer, and forgets its keys",
-                        (commands, request) -> commands.give(request, false)),
+                        (commands, request) -> commands.setAccess(request, false)),
                 CommandDefinition.change(
                         "user key add",
                         "<name> <key-file>…",
@@ -92,12 +92,13 @@ public final class SshCommands implements Capability {
                         SshCommands::add),
                 CommandDefinition.change(
                         "user key del", "<name> <fingerprint>", "takes a public key back", SshCommands::del),
-                CommandDefinition.look("user key list", "<name>", "lists its public keys", KEYS, SshCommands::list));
+                CommandDefinition.readOnly(
+                        "user key list", "<name>", "lists its public keys", KEYS, SshCommands::list));
     }
 
-    private Standing show(Request request) throws ConsoleException {
-        Freshness.await(with.cluster(), request);
-        return new Standing(
+    private SshStatus show(Request request) throws ConsoleException {
+        ReadBarrier.await(with.cluster(), request);
+        return new SshStatus(
                 with.place().state(),
                 with.place().port(),
                 with.place().key().fingerprint(),
@@ -105,23 +106,23 @@ public final class SshCommands implements Capability {
     }
 
     private String account(Request request) throws ConsoleException {
-        Freshness.await(with.cluster(), request);
+        ReadBarrier.await(with.cluster(), request);
         Operator operator = with.operators().find(request.argument(0));
         if (operator == null) {
             throw new ConsoleException(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     "there is no operator account " + request.argument(0) + "; to list the accounts, type: user list");
         }
         return operator.name();
     }
 
-    private Done give(Request request, boolean given) throws ConsoleException {
+    private Confirmation setAccess(Request request, boolean given) throws ConsoleException {
         String name = account(request);
-        Await.everywhere(with.cluster(), with.access().give(name, given));
-        return Done.of(name + (given ? " may log in with SSH" : " may not log in with SSH"));
+        Await.appliedEverywhere(with.cluster(), with.access().setGranted(name, given));
+        return Confirmation.of(name + (given ? " may log in with SSH" : " may not log in with SSH"));
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String name = account(request);
         List<String> words = request.arguments().subList(1, request.arguments().size());
         String text = String.join(" ", words);
@@ -129,7 +130,7 @@ public final class SshCommands implements Capability {
             text = new String(request.terminal().file(text), StandardCharsets.UTF_8).strip();
         }
         List<String> keys = new ArrayList<>(with.access().keys(name));
-        List<String> told = new ArrayList<>();
+        List<String> messages = new ArrayList<>();
         for (String line : text.lines().toList()) {
             if (line.isBlank() || line.startsWith("#")) {
                 continue;
@@ -138,17 +139,17 @@ public final class SshCommands implements Capability {
             if (keys.stream().noneMatch(present -> sameKey(present, key.line()))) {
                 keys.add(key.line());
             }
-            told.add(name + " may log in with the key " + key.fingerprint());
+            messages.add(name + " may log in with the key " + key.fingerprint());
         }
-        if (told.isEmpty()) {
+        if (messages.isEmpty()) {
             throw new ConsoleException("the input contains no public key");
         }
-        if (keys.size() > SshAccess.MOST_KEYS) {
-            throw new ConsoleException("an account can have at most " + SshAccess.MOST_KEYS
+        if (keys.size() > SshAccess.MAX_KEYS) {
+            throw new ConsoleException("an account can have at most " + SshAccess.MAX_KEYS
                     + " keys; list them with \"user key list " + name + "\" and remove one with \"user key del\"");
         }
-        Await.everywhere(with.cluster(), with.access().keys(name, keys));
-        return new Done(told);
+        Await.appliedEverywhere(with.cluster(), with.access().keys(name, keys));
+        return new Confirmation(messages);
     }
 
     private static boolean sameKey(String one, String other) {
@@ -189,7 +190,7 @@ public final class SshCommands implements Capability {
         return keys;
     }
 
-    private Done del(Request request) throws ConsoleException {
+    private Confirmation del(Request request) throws ConsoleException {
         String name = account(request);
         String wanted = request.argument(1);
         List<String> left = new ArrayList<>();
@@ -200,10 +201,10 @@ public final class SshCommands implements Capability {
         }
         if (left.size() == with.access().keys(name).size()) {
             throw new ConsoleException(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     name + " has no key " + wanted + "; \"user key list " + name + "\" shows its keys");
         }
-        Await.everywhere(with.cluster(), with.access().keys(name, left));
-        return Done.of("removed the key " + wanted + " from " + name + "'s account");
+        Await.appliedEverywhere(with.cluster(), with.access().keys(name, left));
+        return Confirmation.of("removed the key " + wanted + " from " + name + "'s account");
     }
 }

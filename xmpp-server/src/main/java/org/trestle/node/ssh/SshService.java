@@ -23,12 +23,12 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Commands;
+import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.Suggestions;
-import org.trestle.node.pki.FileArea;
-import org.trestle.node.ports.Listening;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 
 /**
  * Provides the console over SSH. The port is open only while at least one account has SSH access, and the SSH library
@@ -37,49 +37,49 @@ import org.trestle.xmpp.stream.LoginWatch;
 public final class SshService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
     /** The maximum number of concurrent shells and commands. */
-    private static final int MOST = 48;
+    private static final int MAX_THREADS = 48;
 
     private static final long IDLE_SECONDS = 60;
 
     private final Parts parts;
     private final TaskMonitor monitor;
-    private final SshPlace place;
-    private final SshCallers callers;
+    private final SshPortState portState;
+    private final SshAccounts callers;
     private final ExecutorService threads = threads();
     /** Opens and closes the port, which may block. */
-    private final ExecutorService porter = Executors.newSingleThreadExecutor(SshService::daemon);
+    private final ExecutorService portExecutor = Executors.newSingleThreadExecutor(SshService::daemon);
 
-    private @Nullable SshDoor door;
+    private @Nullable SshEndpoint endpoint;
     private final List<Subscription> changes = new ArrayList<>();
 
     /**
      * The dependencies.
      *
-     * @param place the state that {@code user ssh} shows
+     * @param portState the state that {@code user ssh} shows
      * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
      */
     public record Parts(
             NodeConfig config,
             Cluster cluster,
-            SshPlace place,
+            SshPortState portState,
             SaslMechanisms mechanisms,
             Operators operators,
             SshAccess access,
-            LoginWatch journal,
-            Commands commands,
-            FileArea files,
+            LoginListener journal,
+            CommandDispatcher commands,
+            PkiDirectory files,
             Suggestions.Values values) {}
 
     public SshService(Parts parts, MeterRegistry registry) {
         this.monitor = new TaskMonitor("ssh-port", registry);
         this.parts = parts;
-        this.place = parts.place();
-        this.callers = new SshCallers(parts.operators(), parts.access());
+        this.portState = parts.portState();
+        this.callers = new SshAccounts(parts.operators(), parts.access());
     }
 
     private static ExecutorService threads() {
         return new ThreadPoolExecutor(
-                0, MOST, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), SshService::daemon);
+                0, MAX_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), SshService::daemon);
     }
 
     private static final AtomicInteger COUNT = new AtomicInteger();
@@ -96,24 +96,24 @@ public final class SshService implements Capability {
     }
 
     @Override
-    public void begin() throws ConsoleException {
-        if (place.port() == 0) {
+    public void start() throws ConsoleException {
+        if (portState.port() == 0) {
             return;
         }
-        changes.add(parts.access().watch(this::soon));
-        changes.add(parts.cluster().onServing(serves -> soon()));
+        changes.add(parts.access().watch(this::scheduleUpdate));
+        changes.add(parts.cluster().onServing(serves -> scheduleUpdate()));
     }
 
-    private void soon() {
+    private void scheduleUpdate() {
         try {
-            porter.execute(this::look);
+            portExecutor.execute(this::update);
         } catch (RejectedExecutionException closing) {
             log.trace("ssh: closing", closing);
         }
     }
 
     /** Opens the port when the first account gains SSH access, and closes it when the last one loses it. */
-    private void look() {
+    private void update() {
         boolean wanted = callers.any();
         if (!wanted && !parts.cluster().serving()) {
             return; // A joining node has not received the cluster's accounts yet.
@@ -121,45 +121,48 @@ public final class SshService implements Capability {
         if (!wanted) {
             monitor.succeeded();
         }
-        if (door != null) {
-            door.keepOnly(callers);
+        if (endpoint != null) {
+            endpoint.disconnectRevoked(callers);
         }
-        if (wanted && door == null) {
+        if (wanted && endpoint == null) {
             open();
-        } else if (!wanted && door != null) {
-            shut();
+        } else if (!wanted && endpoint != null) {
+            closePort();
             log.info("closed the SSH port: no account has SSH access");
         }
     }
 
     private void open() {
         try {
-            List<InetAddress> addresses =
-                    Listening.of(List.of(parts.config().listen().address())).addresses();
-            TypedLines lines = new TypedLines(parts.commands(), parts.files());
-            Prompt.Help help = new Prompt.Help(parts.commands().verbs(), parts.values());
-            Shell.Parts shell = new Shell.Parts(parts.config().node().name(), lines, callers, help);
-            SshLogins logins = new SshLogins(parts.mechanisms(), callers, parts.journal());
-            door = SshDoor.open(
-                    addresses, place.port(), new SshDoor.Parts(place.key(), logins, parts.journal(), shell, threads));
-            place.tell("open");
+            List<InetAddress> addresses = ListenAddresses.of(
+                            List.of(parts.config().listen().address()))
+                    .addresses();
+            CommandLineRunner lines = new CommandLineRunner(parts.commands(), parts.files());
+            Prompt.Help help = new Prompt.Help(parts.commands().commands(), parts.values());
+            SshShell.Parts shell = new SshShell.Parts(parts.config().node().name(), lines, callers, help);
+            SshAuthenticator logins = new SshAuthenticator(parts.mechanisms(), callers, parts.journal());
+            endpoint = SshEndpoint.open(
+                    addresses,
+                    portState.port(),
+                    new SshEndpoint.Parts(portState.key(), logins, parts.journal(), shell, threads));
+            portState.setState("open");
             monitor.succeeded();
             log.info(
                     "listening for SSH on {} port {}; this node's key is {}",
                     parts.config().listen().address(),
-                    place.port(),
-                    place.key().fingerprint());
+                    portState.port(),
+                    portState.key().fingerprint());
         } catch (IOException | ConsoleException unusable) {
-            place.tell("closed: " + unusable.getMessage() + "; set trestle.listen.ssh to a free port");
-            log.warn("SSH is not available: port {} cannot be used: {}", place.port(), unusable.getMessage());
+            portState.setState("closed: " + unusable.getMessage() + "; set trestle.listen.ssh to a free port");
+            log.warn("SSH is not available: port {} cannot be used: {}", portState.port(), unusable.getMessage());
             monitor.failed(unusable);
         }
     }
 
-    private void shut() {
-        SshDoor present = door;
-        door = null;
-        place.tell(SshPlace.NOBODY);
+    private void closePort() {
+        SshEndpoint present = endpoint;
+        endpoint = null;
+        portState.setState(SshPortState.NO_ACCOUNTS);
         if (present != null) {
             try {
                 present.close();
@@ -172,10 +175,10 @@ public final class SshService implements Capability {
     @Override
     public void close() {
         changes.forEach(Subscription::close);
-        porter.execute(this::shut);
-        porter.shutdown();
+        portExecutor.execute(this::closePort);
+        portExecutor.shutdown();
         try {
-            if (!porter.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS)) {
+            if (!portExecutor.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS)) {
                 log.warn("ssh: timed out while closing the port");
             }
         } catch (InterruptedException hurried) {

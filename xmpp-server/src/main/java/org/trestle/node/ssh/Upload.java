@@ -9,41 +9,41 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import org.trestle.node.pki.FileArea;
+import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 
 /** An upload to the file area. It is written to a temporary file, which is deleted if the upload is not completed. */
 final class Upload implements SeekableByteChannel {
     /** The maximum file size, the same as on the local console. */
-    private static final int MOST_BYTES = 16 << 20;
+    private static final int MAX_FILE_BYTES = 16 << 20;
 
-    private static final int MOST_FILES = 200;
+    private static final int MAX_FILES = 200;
 
-    private final FileArea files;
+    private final PkiDirectory files;
     private final String name;
-    private final Path aside;
+    private final Path temporaryFile;
     private final FileChannel channel;
 
-    Upload(FileArea files, String name) throws IOException, PkiException {
-        if (!files.has(name) && files.list().size() >= MOST_FILES) {
+    Upload(PkiDirectory files, String name) throws IOException, PkiException {
+        if (!files.has(name) && files.list().size() >= MAX_FILES) {
             throw new AccessDeniedException(
-                    name, null, "the limit of " + MOST_FILES + " files is reached; remove some first");
+                    name, null, "the limit of " + MAX_FILES + " files is reached; remove some first");
         }
         this.files = files;
         this.name = name;
-        this.aside = files.aside();
-        this.channel = FileChannel.open(aside, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        this.temporaryFile = files.temporaryFile();
+        this.channel = FileChannel.open(temporaryFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
     /** Moves the completed upload into place. */
-    void keep() throws IOException {
+    void commit() throws IOException {
         channel.force(true);
-        files.keep(aside, name);
+        files.keep(temporaryFile, name);
     }
 
     @Override
     public int write(ByteBuffer source) throws IOException {
-        if (channel.position() + source.remaining() > MOST_BYTES) {
+        if (channel.position() + source.remaining() > MAX_FILE_BYTES) {
             throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }
         return channel.write(source);
@@ -84,6 +84,6 @@ final class Upload implements SeekableByteChannel {
     @Override
     public void close() throws IOException {
         channel.close();
-        Files.deleteIfExists(aside);
+        Files.deleteIfExists(temporaryFile);
     }
 }

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.node.alarms.out.OutConfig;
+import org.trestle.node.alarms.notify.NotificationConfig;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnTables;
-import org.trestle.node.turn.other.OtherRelay;
-import org.trestle.node.turn.other.OtherRelays;
+import org.trestle.node.turn.external.ExternalTurnServer;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 
@@ -20,20 +20,20 @@ import org.trestle.turn.credentials.StaticUser;
 public record KnownSecrets(
         CallBridges callBridges,
         TurnTables turn,
-        OtherRelays others,
+        ExternalTurnServerStore others,
         TurnConfig config,
-        OutConfig.@Nullable Webhook webhook)
+        NotificationConfig.@Nullable Webhook webhook)
         implements Supplier<List<String>> {
 
     @Override
     public List<String> get() {
         List<String> secrets = new ArrayList<>();
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
-        turn.book().users().values().stream().map(StaticUser::password).forEach(secrets::add);
-        turn.book().keys().stream().map(SharedKey::secret).forEach(secrets::add);
+        turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
+        turn.credentials().keys().stream().map(SharedKey::secret).forEach(secrets::add);
         config.users().stream().map(StaticUser::password).forEach(secrets::add);
         config.keys().stream().map(SharedKey::secret).forEach(secrets::add);
-        for (OtherRelay relay : others.list()) {
+        for (ExternalTurnServer relay : others.list()) {
             relay.values().forEach((field, value) -> {
                 if (field.isSecret()) {
                     secrets.add(value);

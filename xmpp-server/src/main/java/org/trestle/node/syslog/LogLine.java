@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import java.time.Instant;
 import java.util.Locale;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * One log line. Control characters are replaced, so that untrusted input cannot forge another line.
@@ -12,7 +12,7 @@ import org.trestle.turn.journal.Printable;
  * @param source the simple name of the logging class
  */
 record LogLine(Instant at, String level, String source, String message) {
-    private static final int LONGEST = 1000;
+    private static final int MAX_MESSAGE_CHARS = 1000;
 
     static LogLine of(ILoggingEvent event) {
         IThrowableProxy thrown = event.getThrowableProxy();
@@ -23,7 +23,10 @@ record LogLine(Instant at, String level, String source, String message) {
                 Instant.ofEpochMilli(event.getTimeStamp()),
                 event.getLevel().toString().toLowerCase(Locale.ROOT),
                 name.substring(name.lastIndexOf('.') + 1),
-                Printable.of(message.length() > LONGEST ? message.substring(0, LONGEST) + "…" : message));
+                TerminalEscaper.of(
+                        message.length() > MAX_MESSAGE_CHARS
+                                ? message.substring(0, MAX_MESSAGE_CHARS) + "…"
+                                : message));
     }
 
     @Override

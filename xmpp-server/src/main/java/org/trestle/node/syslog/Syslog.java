@@ -9,19 +9,19 @@ import java.util.Deque;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.Alarms;
+import org.trestle.node.alarms.AlarmTracker;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 
 /** Retains the node's most recent log lines and forwards each line to the configured syslog servers. Thread-safe. */
-public final class Syslog implements Alarms.Source, AutoCloseable {
+public final class Syslog implements AlarmTracker.Source, AutoCloseable {
     /** The number of lines retained in memory. Older lines are only in the log itself. */
-    static final int KEPT = 1000;
+    static final int MAX_RETAINED_LINES = 1000;
 
     private final SyslogFormat format;
-    private final Deque<LogLine> last = new ArrayDeque<>();
+    private final Deque<LogLine> recent = new ArrayDeque<>();
     private long count;
-    private volatile List<Carrier> carriers = List.of();
+    private volatile List<SyslogSender> senders = List.of();
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
@@ -47,61 +47,60 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
             appender.start();
             root.addAppender(appender);
         }
-        send(state);
+        configure(state);
     }
 
     /** Sets the servers that receive subsequent lines. Calls must not overlap. */
-    void send(SyslogState state) {
+    void configure(SyslogState state) {
         List<Server> wanted = state.enabled() ? state.servers() : List.of();
-        List<Carrier> before = carriers;
-        List<Carrier> now = new ArrayList<>();
+        List<SyslogSender> before = senders;
+        List<SyslogSender> now = new ArrayList<>();
         for (Server server : wanted) {
             now.add(before.stream()
-                    .filter(carrier -> carrier.server().equals(server))
+                    .filter(sender -> sender.server().equals(server))
                     .findFirst()
-                    .orElseGet(() -> new Carrier(server)));
+                    .orElseGet(() -> new SyslogSender(server)));
         }
-        carriers = List.copyOf(now);
-        before.stream().filter(carrier -> !now.contains(carrier)).forEach(Carrier::close);
+        senders = List.copyOf(now);
+        before.stream().filter(sender -> !now.contains(sender)).forEach(SyslogSender::close);
     }
 
-    List<Carrier> carriers() {
-        return carriers;
+    List<SyslogSender> senders() {
+        return senders;
     }
 
     void add(LogLine line) {
-        synchronized (last) {
-            if (last.size() == KEPT) {
-                last.removeFirst();
+        synchronized (recent) {
+            if (recent.size() == MAX_RETAINED_LINES) {
+                recent.removeFirst();
             }
-            last.addLast(line);
+            recent.addLast(line);
             count++;
         }
-        List<Carrier> all = carriers;
+        List<SyslogSender> all = senders;
         if (!all.isEmpty()) {
             byte[] bytes = format.bytes(line);
-            all.forEach(carrier -> carrier.take(bytes));
+            all.forEach(sender -> sender.enqueue(bytes));
         }
     }
 
     /** Returns the retained lines from sequence number {@code first} onward, oldest first. */
     Lines since(long first) {
-        synchronized (last) {
-            long skip = Math.max(0, first - (count - last.size()));
-            return new Lines(last.stream().skip(skip).toList(), count);
+        synchronized (recent) {
+            long skip = Math.max(0, first - (count - recent.size()));
+            return new Lines(recent.stream().skip(skip).toList(), count);
         }
     }
 
     @Override
     public List<Alarm> now() {
-        return carriers.stream()
-                .filter(carrier -> carrier.trouble() != null)
-                .map(carrier -> new Alarm(
+        return senders.stream()
+                .filter(sender -> sender.failure() != null)
+                .map(sender -> new Alarm(
                         Alarm.SYSLOG_UNAVAILABLE,
-                        carrier.server().toString(),
+                        sender.server().toString(),
                         "serviceUnavailable",
-                        "this node's log does not reach the syslog server " + carrier.server() + ": "
-                                + carrier.trouble(),
+                        "this node's log does not reach the syslog server " + sender.server() + ": " + sender.failure(),
                         "check that the server is listening and that no firewall blocks it, or remove it "
                                 + "with \"syslog server del\""))
                 .toList();
@@ -113,7 +112,7 @@ public final class Syslog implements Alarms.Source, AutoCloseable {
             root.detachAppender(appender);
         }
         appender.stop();
-        carriers.forEach(Carrier::close);
-        carriers = List.of();
+        senders.forEach(SyslogSender::close);
+        senders = List.of();
     }
 }

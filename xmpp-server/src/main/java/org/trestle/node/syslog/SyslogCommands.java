@@ -9,16 +9,16 @@ import java.util.Locale;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 import org.trestle.node.settings.SyslogState.Transport;
@@ -27,39 +27,39 @@ import org.trestle.node.shell.ConsoleException;
 /** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
 public final class SyslogCommands implements Capability {
 
-    /** @param carrier null while forwarding is disabled */
-    private record Shown(Server server, @Nullable Carrier carrier) {
-        private @Nullable String trouble() {
-            return carrier == null ? null : carrier.trouble();
+    /** @param sender null while forwarding is disabled */
+    private record ServerStatus(Server server, @Nullable SyslogSender sender) {
+        private @Nullable String failure() {
+            return sender == null ? null : sender.failure();
         }
 
-        private String words() {
-            if (carrier == null) {
+        private String describe() {
+            if (sender == null) {
                 return server + "  forwarding is disabled";
             }
-            return server + "  " + (trouble() == null ? "reachable" : "cannot be reached: " + trouble())
-                    + (carrier.lost() == 0 ? "" : "; lines lost: " + carrier.lost());
+            return server + "  " + (failure() == null ? "reachable" : "cannot be reached: " + failure())
+                    + (sender.lost() == 0 ? "" : "; lines lost: " + sender.lost());
         }
     }
 
-    private static final Fields<Shown> SERVER = Fields.<Shown>of()
+    private static final Fields<ServerStatus> SERVER = Fields.<ServerStatus>of()
             .with("host", Schema.TEXT, shown -> shown.server().host())
             .with("port", Schema.NUMBER, shown -> shown.server().port())
-            .with("transport", Schema.TEXT, shown -> shown.server().transport().word())
-            .with("sending", Schema.FLAG, shown -> shown.carrier() != null)
-            .optional("trouble", Schema.TEXT, Shown::trouble)
+            .with("transport", Schema.TEXT, shown -> shown.server().transport().label())
+            .with("sending", Schema.FLAG, shown -> shown.sender() != null)
+            .optional("trouble", Schema.TEXT, ServerStatus::failure)
             .optional(
                     "lost",
                     Schema.NUMBER,
-                    shown -> shown.carrier() == null ? null : shown.carrier().lost());
+                    shown -> shown.sender() == null ? null : shown.sender().lost());
 
-    private static final Fields<List<Shown>> SERVERS = Fields.lines(
-            "servers", SERVER, Shown::words, "no syslog servers; add one with \"syslog server add <host>\"");
+    private static final Fields<List<ServerStatus>> SERVERS = Fields.lines(
+            "servers", SERVER, ServerStatus::describe, "no syslog servers; add one with \"syslog server add <host>\"");
 
     private final Syslog syslog;
-    private final NodeChanges changes;
+    private final NodeStateManager changes;
 
-    public SyslogCommands(Syslog syslog, NodeChanges changes) {
+    public SyslogCommands(Syslog syslog, NodeStateManager changes) {
         this.syslog = syslog;
         this.changes = changes;
     }
@@ -70,15 +70,15 @@ public final class SyslogCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
-        List<Verb<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
-        verbs.addAll(new LogVerbs(syslog).verbs());
+    public List<ConsoleCommand<?>> commands() {
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
+        verbs.addAll(new LogViewCommands(syslog).verbs());
         return verbs;
     }
 
     public static List<CommandDefinition<?, ?>> definitions() {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(ownDefinitions());
-        definitions.addAll(LogVerbs.definitions());
+        definitions.addAll(LogViewCommands.definitions());
         return definitions;
     }
 
@@ -91,7 +91,7 @@ public final class SyslogCommands implements Capability {
                         SyslogCommands::add),
                 CommandDefinition.change(
                         "syslog server del", "<host> [<port>]", "takes that back", SyslogCommands::delete),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "syslog server list",
                         "",
                         "shows where this node's log is sent, and whether it arrives",
@@ -109,7 +109,7 @@ public final class SyslogCommands implements Capability {
                         (commands, request) -> commands.enable(false)));
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String file = request.argumentOrNull(2);
         Transport transport = transport(request.option("--transport"), file == null ? Transport.TCP : Transport.TLS);
         if (file != null && transport != Transport.TLS) {
@@ -118,17 +118,18 @@ public final class SyslogCommands implements Capability {
         String trust = file == null ? null : trust(request.terminal().file(file), file);
         Server server = new Server(host(request.argument(0)), port(request, transport.port()), transport, trust);
         change(state -> state.with(server));
-        return changes.now().syslog().enabled()
-                ? Done.of("this node's log is sent to " + server + "; check the delivery with \"syslog server list\"")
-                : Done.of("this node's log will be sent to " + server + " after you run \"syslog enable\"");
+        return changes.current().syslog().enabled()
+                ? Confirmation.of(
+                        "this node's log is sent to " + server + "; check the delivery with \"syslog server list\"")
+                : Confirmation.of("this node's log will be sent to " + server + " after you run \"syslog enable\"");
     }
 
-    private static Transport transport(@Nullable String word, Transport usual) throws ConsoleException {
+    private static Transport transport(@Nullable String word, Transport defaultValue) throws ConsoleException {
         if (word == null) {
-            return usual;
+            return defaultValue;
         }
         return Stream.of(Transport.values())
-                .filter(each -> each.word().equals(word.toLowerCase(Locale.ROOT)))
+                .filter(each -> each.label().equals(word.toLowerCase(Locale.ROOT)))
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException("\"" + word + "\" is not a transport; use tcp, udp or tls"));
     }
@@ -155,17 +156,17 @@ public final class SyslogCommands implements Capability {
         return host;
     }
 
-    private static int port(Request request, int usual) throws ConsoleException {
+    private static int port(Request request, int defaultValue) throws ConsoleException {
         String text = request.argumentOrNull(1);
         if (text == null) {
-            return usual;
+            return defaultValue;
         }
-        return LogVerbs.number(text, 1, 65535, "a port");
+        return LogViewCommands.number(text, 1, 65535, "a port");
     }
 
-    private Done delete(Request request) throws ConsoleException {
+    private Confirmation delete(Request request) throws ConsoleException {
         String host = host(request.argument(0));
-        List<Server> there = changes.now().syslog().servers().stream()
+        List<Server> there = changes.current().syslog().servers().stream()
                 .filter(server -> server.host().equals(host))
                 .toList();
         int port = port(request, there.size() == 1 ? there.get(0).port() : 0);
@@ -173,46 +174,47 @@ public final class SyslogCommands implements Capability {
             throw new ConsoleException("there are several servers at " + host + "; specify the port");
         }
         if (there.stream().noneMatch(server -> server.port() == port)) {
-            throw new ConsoleException(Obstacle.MISSING, "there is no such server; \"syslog server list\" shows them");
+            throw new ConsoleException(
+                    ErrorCategory.MISSING, "there is no such server; \"syslog server list\" shows them");
         }
         change(state -> state.without(host, port));
-        return Done.of("this node's log is no longer sent to " + host + " port " + port);
+        return Confirmation.of("this node's log is no longer sent to " + host + " port " + port);
     }
 
-    private Done enable(boolean on) throws ConsoleException {
-        if (on && changes.now().syslog().servers().isEmpty()) {
+    private Confirmation enable(boolean on) throws ConsoleException {
+        if (on && changes.current().syslog().servers().isEmpty()) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "there is no server yet; type \"syslog server add <host>\" first");
+                    ErrorCategory.CONFLICT, "there is no server yet; type \"syslog server add <host>\" first");
         }
         change(state -> state.withEnabled(on));
-        return Done.of(
+        return Confirmation.of(
                 on
                         ? "this node's log is sent to its syslog servers"
                         : "this node's log is no longer sent to syslog servers");
     }
 
     private void change(UnaryOperator<SyslogState> change) throws ConsoleException {
-        changes.inTurn(() -> {
-            SyslogState after = change.apply(changes.now().syslog());
-            changes.keep(changes.now().withSyslog(after), () -> syslog.send(after));
+        changes.runAndWait(() -> {
+            SyslogState after = change.apply(changes.current().syslog());
+            changes.saveAndApply(changes.current().withSyslog(after), () -> syslog.configure(after));
         });
     }
 
-    private List<Shown> servers() {
-        List<Carrier> carriers = syslog.carriers();
-        return changes.now().syslog().servers().stream()
-                .map(server -> new Shown(
+    private List<ServerStatus> servers() {
+        List<SyslogSender> senders = syslog.senders();
+        return changes.current().syslog().servers().stream()
+                .map(server -> new ServerStatus(
                         server,
-                        carriers.stream()
-                                .filter(carrier -> carrier.server().equals(server))
+                        senders.stream()
+                                .filter(sender -> sender.server().equals(server))
                                 .findFirst()
                                 .orElse(null)))
                 .toList();
     }
 
     @Override
-    public void begin() {
-        syslog.begin(changes.now().syslog());
+    public void start() {
+        syslog.begin(changes.current().syslog());
     }
 
     @Override

@@ -10,24 +10,24 @@ final class SyslogFormat {
     private static final int DAEMON = 3 << 3;
 
     /** The message size in bytes that every receiver should accept (section 6.1). */
-    private static final int LONGEST = 2048;
+    private static final int MAX_MESSAGE_BYTES = 2048;
 
-    private static final int HOST = 255;
-    private static final int MESSAGE_ID = 32;
+    private static final int MAX_HOST_CHARS = 255;
+    private static final int MAX_MESSAGE_ID_CHARS = 32;
 
     private final String host;
     private final long process;
 
     SyslogFormat(String host, long process) {
-        this.host = word(host, HOST);
+        this.host = headerField(host, MAX_HOST_CHARS);
         this.process = process;
     }
 
     byte[] bytes(LogLine line) {
         String text = "<" + (DAEMON | severity(line.level())) + ">1 " + line.at() + " " + host + " trestle " + process
-                + " " + word(line.source(), MESSAGE_ID) + " - " + line.message();
+                + " " + headerField(line.source(), MAX_MESSAGE_ID_CHARS) + " - " + line.message();
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        int end = Math.min(bytes.length, LONGEST);
+        int end = Math.min(bytes.length, MAX_MESSAGE_BYTES);
         while (end < bytes.length && (bytes[end] & 0xc0) == 0x80) { // Do not split a UTF-8 character.
             end--;
         }
@@ -44,8 +44,8 @@ final class SyslogFormat {
     }
 
     /** Reduces a header field to printable ASCII without spaces. A dash represents an empty value. */
-    private static String word(String text, int most) {
+    private static String headerField(String text, int maxChars) {
         String plain = text.replaceAll("[^!-~]", "");
-        return plain.isEmpty() ? "-" : plain.substring(0, Math.min(plain.length(), most));
+        return plain.isEmpty() ? "-" : plain.substring(0, Math.min(plain.length(), maxChars));
     }
 }

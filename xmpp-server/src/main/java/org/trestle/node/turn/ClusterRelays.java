@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Ending;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.api.Witness;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.credentials.Issued;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.policy.RelayedPorts;
 import org.trestle.turn.relay.FiveTuple;
@@ -47,39 +47,39 @@ import org.trestle.xmpp.feature.ExternalServices.Service;
  */
 public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ClusterRelays.class);
-    private static final Duration LOOK = Duration.ofSeconds(4);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(4);
 
     /**
      * The delay between a change and the refresh. It lets all components of this node see the change, and batches
      * several changes.
      */
-    private static final Duration SOON = Duration.ofMillis(100);
+    private static final Duration REFRESH_DELAY = Duration.ofMillis(100);
 
     /** The change in load, in percentage points, that triggers a new announcement. */
-    private static final int MUCH = 10;
+    private static final int LOAD_CHANGE_PERCENT = 10;
 
     /** The load below which this node's relay is listed first, because it is the nearest one. */
-    private static final int FULL = 90;
+    private static final int FULL_LOAD_PERCENT = 90;
 
     private final Cluster cluster;
     private final TaskMonitor announcements;
     private final TurnTables tables;
     private final Timers timers;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean telling = new AtomicBoolean();
+    private final AtomicBoolean announcing = new AtomicBoolean();
     private final AtomicInteger writesWanted = new AtomicInteger();
-    private final AtomicBoolean looking = new AtomicBoolean();
-    private volatile Supplier<@Nullable RelayAddress> own = () -> null;
+    private final AtomicBoolean refreshScheduled = new AtomicBoolean();
+    private volatile Supplier<@Nullable RelayAnnouncement> own = () -> null;
     private volatile boolean open = true;
     private volatile Subscription members = () -> {};
     private volatile Subscription rows = () -> {};
     private volatile Subscription serving = () -> {};
-    private volatile List<Known> known = List.of();
+    private volatile List<KnownRelay> known = List.of();
     private volatile List<Service> services = List.of();
     private volatile Set<Integer> retired = Set.of();
 
     /** A relay, its node's name, and whether that node is up. */
-    public record Known(RelayAddress relay, String name, boolean alive) {}
+    public record KnownRelay(RelayAnnouncement relay, String name, boolean alive) {}
 
     /**
      * The names of a relay. A name is empty if there is none.
@@ -109,60 +109,60 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /** @param mine supplies the current announcement of this node's relay, or null while it is not running */
-    void begin(Supplier<@Nullable RelayAddress> mine) {
+    void begin(Supplier<@Nullable RelayAnnouncement> mine) {
         own = mine;
-        look();
-        rows = tables.onChange(this::lookSoon);
-        serving = cluster.onServing(serves -> lookSoon());
-        members = cluster.observe(new Witness() {
+        poll();
+        rows = tables.onChange(this::scheduleRefresh);
+        serving = cluster.onServing(serves -> scheduleRefresh());
+        members = cluster.observe(new ClusterListener() {
             @Override
-            public void began(NodeId node, String name, long epoch) {
-                lookSoon();
+            public void nodeUp(NodeId node, String name, long epoch) {
+                scheduleRefresh();
             }
 
             @Override
-            public void ended(NodeId node, String name, long epoch, Ending why, Duration ago) {
-                lookSoon();
+            public void nodeDown(NodeId node, String name, long epoch, NodeDownReason why, Duration ago) {
+                scheduleRefresh();
             }
         });
     }
 
-    private void lookSoon() {
-        if (looking.compareAndSet(false, true)) {
-            timers.after(SOON, () -> {
-                looking.set(false);
-                lookNow();
+    private void scheduleRefresh() {
+        if (refreshScheduled.compareAndSet(false, true)) {
+            timers.after(REFRESH_DELAY, () -> {
+                refreshScheduled.set(false);
+                refreshAndAnnounce();
             });
         }
     }
 
-    private RelayAddress address(NodeRelay relay, boolean taking, Names names) {
+    private RelayAnnouncement address(NodeRelay relay, boolean accepting, Names names) {
         RelayPlan plan = relay.plan();
-        String host = NetUtil.toAddressString(plan.reached());
-        return new RelayAddress(
+        String host = NetUtil.toAddressString(plan.advertisedAddress());
+        return new RelayAnnouncement(
                 cluster.self(),
                 host,
                 plan.port(),
                 plan.tlsPort(),
                 plan.sharedPort(),
-                taking,
+                accepting,
                 plan.config().relayPorts(),
                 names.certificate(),
                 names.tlsHost(),
                 relay.load());
     }
 
-    private void look() {
+    private void poll() {
         if (open) {
-            timers.after(LOOK, this::look);
-            lookNow();
+            timers.after(REFRESH_INTERVAL, this::poll);
+            refreshAndAnnounce();
         }
     }
 
-    private void lookNow() {
+    private void refreshAndAnnounce() {
         refresh();
         if (open && cluster.serving()) {
-            tell();
+            announce();
         }
     }
 
@@ -170,20 +170,20 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     void refresh() {
         Map<NodeId, ClusterStatus.Peer> peers = new HashMap<>();
         cluster.status().peers().forEach(peer -> peers.put(peer.id(), peer));
-        List<RelayAddress> relays = new ArrayList<>(tables.relays());
+        List<RelayAnnouncement> relays = new ArrayList<>(tables.relays());
         // The stored row of this node's relay may be stale.
         relays.removeIf(relay -> relay.node().equals(cluster.self()));
-        RelayAddress mine = own.get();
+        RelayAnnouncement mine = own.get();
         if (mine != null) {
             relays.add(mine);
         }
-        List<Known> fresh = new ArrayList<>();
-        for (RelayAddress relay : relays) {
+        List<KnownRelay> fresh = new ArrayList<>();
+        for (RelayAnnouncement relay : relays) {
             ClusterStatus.Peer peer = peers.get(relay.node());
             boolean alive = relay.node().equals(cluster.self()) || (peer != null && peer.up());
-            fresh.add(new Known(relay, peer == null ? relay.node().value() : peer.name(), alive));
+            fresh.add(new KnownRelay(relay, peer == null ? relay.node().value() : peer.name(), alive));
         }
-        fresh.sort(Comparator.comparing((Known each) -> !isNearest(each))
+        fresh.sort(Comparator.comparing((KnownRelay each) -> !isNearest(each))
                 .thenComparing(each -> each.relay().load())
                 .thenComparing(each -> each.relay().node()));
         known = List.copyOf(fresh);
@@ -199,13 +199,13 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         }
     }
 
-    private boolean isNearest(Known each) {
-        return each.relay().node().equals(cluster.self()) && each.relay().load() < FULL;
+    private boolean isNearest(KnownRelay each) {
+        return each.relay().node().equals(cluster.self()) && each.relay().load() < FULL_LOAD_PERCENT;
     }
 
     private Set<Integer> retiredKeys() {
         Set<Integer> epochs = new HashSet<>();
-        CredentialBook book = tables.book();
+        CredentialSnapshot book = tables.credentials();
         book.keys().stream()
                 .filter(key -> !key.valid() || !book.timeLimited())
                 .map(SharedKey::epoch)
@@ -213,14 +213,14 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return epochs;
     }
 
-    private static void describe(RelayAddress relay, List<Service> into) {
+    private static void describe(RelayAnnouncement relay, List<Service> into) {
         into.add(new Service("turn", "udp", relay.host(), relay.port()));
         into.add(new Service("turn", "tcp", relay.host(), relay.port()));
         if (relay.tlsPort() != 0) {
-            into.add(new Service("turns", "tcp", relay.secured(), relay.tlsPort()));
+            into.add(new Service("turns", "tcp", relay.hostForTls(), relay.tlsPort()));
         }
         if (relay.sharedPort() != 0) {
-            into.add(new Service("turns", "tcp", relay.secured(), relay.sharedPort()));
+            into.add(new Service("turns", "tcp", relay.hostForTls(), relay.sharedPort()));
         }
         into.add(new Service("stun", "udp", relay.host(), relay.port()));
     }
@@ -231,7 +231,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
      */
     public CompletionStage<Void> changed() {
         refresh();
-        RelayAddress wanted = own.get();
+        RelayAnnouncement wanted = own.get();
         if (!cluster.serving()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -242,11 +242,11 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /** Updates this node's row if it is out of date, and removes the rows of nodes that are no longer members. */
-    private void tell() {
+    private void announce() {
         int wantedBefore = writesWanted.get();
         NodeId self = cluster.self();
-        RelayAddress wanted = own.get();
-        RelayAddress written = tables.relays().stream()
+        RelayAnnouncement wanted = own.get();
+        RelayAnnouncement written = tables.relays().stream()
                 .filter(relay -> relay.node().equals(self))
                 .findFirst()
                 .orElse(null);
@@ -258,12 +258,12 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
             Set<NodeId> members = new HashSet<>();
             cluster.status().peers().forEach(peer -> members.add(peer.id()));
             tables.relays().stream()
-                    .map(RelayAddress::node)
+                    .map(RelayAnnouncement::node)
                     .filter(node -> !members.contains(node))
                     .findFirst()
                     .ifPresent(node -> once(() -> tables.withdraw(node)));
         }
-        if (tables.book().keys().isEmpty()) {
+        if (tables.credentials().keys().isEmpty()) {
             once(() -> tables.ensureKey(timers.now()));
         }
         if (writesWanted.get() == wantedBefore) {
@@ -273,20 +273,20 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
 
     private void once(Supplier<CompletionStage<Void>> write) {
         writesWanted.incrementAndGet();
-        if (telling.compareAndSet(false, true)) {
-            announcements.watch(write.get()).whenComplete((done, failed) -> telling.set(false));
+        if (announcing.compareAndSet(false, true)) {
+            announcements.watch(write.get()).whenComplete((done, failed) -> announcing.set(false));
         }
     }
 
-    private static boolean differs(RelayAddress wanted, RelayAddress written) {
-        return Math.abs(wanted.load() - written.load()) >= MUCH
-                || !wanted.equals(new RelayAddress(
+    private static boolean differs(RelayAnnouncement wanted, RelayAnnouncement written) {
+        return Math.abs(wanted.load() - written.load()) >= LOAD_CHANGE_PERCENT
+                || !wanted.equals(new RelayAnnouncement(
                         written.node(),
                         written.host(),
                         written.port(),
                         written.tlsPort(),
                         written.sharedPort(),
-                        written.taking(),
+                        written.accepting(),
                         written.relayPorts(),
                         written.certificateName(),
                         written.tlsHost(),
@@ -294,7 +294,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /** Returns all currently known relays, with this node's relay first. */
-    public List<Known> all() {
+    public List<KnownRelay> all() {
         refresh();
         return known;
     }
@@ -303,21 +303,21 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     public List<String> otherNodes() {
         return known.stream()
                 .filter(each -> each.alive() && !each.relay().node().equals(cluster.self()))
-                .map(each -> each.relay().secured())
+                .map(each -> each.relay().hostForTls())
                 .toList();
     }
 
-    private List<RelayAddress> usable() {
+    private List<RelayAnnouncement> usable() {
         return known.stream()
-                .filter(each -> each.alive() && each.relay().taking())
-                .map(Known::relay)
+                .filter(each -> each.alive() && each.relay().accepting())
+                .map(KnownRelay::relay)
                 .toList();
     }
 
     /** Returns the addresses and port ranges of the cluster's relays. */
     public List<RelayedPorts> relayedPorts() {
         List<RelayedPorts> ports = new ArrayList<>();
-        for (Known each : known) {
+        for (KnownRelay each : known) {
             InetAddress address =
                     NetUtil.createInetAddressFromIpAddressString(each.relay().host());
             if (address != null) {
@@ -338,11 +338,11 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
      * forth.
      */
     public @Nullable TransportAddress withRoomFor(FiveTuple client) {
-        return alternate(client, FULL);
+        return alternate(client, FULL_LOAD_PERCENT);
     }
 
     private @Nullable TransportAddress alternate(FiveTuple client, int below) {
-        for (RelayAddress relay : usable()) {
+        for (RelayAnnouncement relay : usable()) {
             InetAddress host = NetUtil.createInetAddressFromIpAddressString(relay.host());
             int port = relay.portFor(client.transport(), isShared(client));
             if (host == null
@@ -363,16 +363,16 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     public @Nullable String nameAt(TransportAddress alternate) {
         String host = NetUtil.toAddressString(alternate.socketAddress().getAddress());
         return known.stream()
-                .map(Known::relay)
+                .map(KnownRelay::relay)
                 .filter(relay ->
                         relay.host().equals(host) && !relay.certificateName().isEmpty())
-                .map(RelayAddress::certificateName)
+                .map(RelayAnnouncement::certificateName)
                 .findFirst()
                 .orElse(null);
     }
 
     private boolean isShared(FiveTuple client) {
-        RelayAddress mine = own.get();
+        RelayAnnouncement mine = own.get();
         return mine != null && mine.sharedPort() == client.server().port();
     }
 
@@ -388,7 +388,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
 
     /** Issues credentials for {@code name} with the given lifetime, or returns null if none can be issued now. */
     public @Nullable Login login(String name, Duration lifetime) {
-        Issued issued = tables.book().issue(name, lifetime, timers.now());
+        IssuedCredentials issued = tables.credentials().issue(name, lifetime, timers.now());
         return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
     }
 

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLException;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.credentials.BookCredentials;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.SnapshotCredentials;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.RelayServer;
@@ -28,7 +28,7 @@ import org.trestle.turn.policy.AccountQuotas;
 import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.policy.RelayedPorts;
 import org.trestle.turn.relay.AllocationView;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.NonceSecret;
 import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.Relay;
@@ -39,27 +39,32 @@ import org.trestle.turn.relay.RelaySettings;
 /** A relay that runs in this process, configured from a plan. Thread-safe. */
 public final class NodeRelay {
     private final RelayServer server;
-    private final Parts parts;
+    private final Dependencies parts;
     private final AccountQuotas quotas;
     private final PortPool ports;
     private final PeerRules peers;
-    private volatile Stay stay;
+    private volatile Placement placement;
 
     /**
      * The current addresses of the relay.
      *
      * @param relayed all addresses on which it has ever had relayed ports, because allocations may remain on them
      */
-    private record Stay(RelayPlan plan, Set<InetAddress> relayed, OwnAddresses watch) {}
+    private record Placement(RelayPlan plan, Set<InetAddress> relayed, HostAddressWatcher watch) {}
 
     private NodeRelay(
-            RelayServer server, Parts parts, AccountQuotas quotas, PortPool ports, PeerRules peers, Stay stay) {
+            RelayServer server,
+            Dependencies parts,
+            AccountQuotas quotas,
+            PortPool ports,
+            PeerRules peers,
+            Placement placement) {
         this.server = server;
         this.parts = parts;
         this.quotas = quotas;
         this.ports = ports;
         this.peers = peers;
-        this.stay = stay;
+        this.placement = placement;
     }
 
     /**
@@ -71,17 +76,17 @@ public final class NodeRelay {
      *     relay
      * @param relays supplies the relay port ranges of the cluster's relays
      */
-    public record Parts(
+    public record Dependencies(
             String realm,
-            Supplier<CredentialBook> book,
-            Alternates alternates,
-            RelayJournal journal,
+            Supplier<CredentialSnapshot> book,
+            AlternateServers alternates,
+            RelayEventLogger journal,
             KeyManager keys,
             Set<Integer> services,
             Supplier<? extends Collection<RelayedPorts>> relays) {}
 
     /** Opens the ports. Fails with a message about the first port that cannot be bound. */
-    public static CompletionStage<NodeRelay> start(RelayPlan plan, Parts parts) {
+    public static CompletionStage<NodeRelay> start(RelayPlan plan, Dependencies parts) {
         TurnConfig config = plan.config();
         TurnConfig.Quotas limits = config.quotas();
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(
@@ -92,17 +97,18 @@ public final class NodeRelay {
                 limits.bytes()));
         PortPool ports =
                 new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
-        BookCredentials credentials = new BookCredentials(parts.book(), parts.realm(), RelayClock.SYSTEM::epochMillis);
+        SnapshotCredentials credentials =
+                new SnapshotCredentials(parts.book(), parts.realm(), RelayClock.SYSTEM::epochMillis);
         NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
-        RelaySettings settings = PlannedRelay.settings(plan, parts.realm());
+        RelaySettings settings = RelaySettingsFactory.settings(plan, parts.realm());
         ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
         try {
-            Set<InetAddress> own = OwnAddresses.of(plan);
-            PeerRules peers = PlannedRelay.peers(plan, parts, ports, own);
+            Set<InetAddress> own = HostAddressWatcher.of(plan);
+            PeerRules peers = RelaySettingsFactory.peers(plan, parts, ports, own);
             return RelayServer.start(
-                            PlannedRelay.net(plan),
+                            RelaySettingsFactory.net(plan),
                             TurnTls.of(parts.keys()),
-                            (loop, sockets, neighbours, executor) -> new Relay.Parts(
+                            (loop, sockets, neighbours, executor) -> new Relay.Dependencies(
                                     settings,
                                     sockets,
                                     ports,
@@ -121,10 +127,10 @@ public final class NodeRelay {
                             quotas,
                             ports,
                             peers,
-                            new Stay(
+                            new Placement(
                                     plan,
-                                    OwnAddresses.relayed(plan),
-                                    OwnAddresses.watch(plan, own, peers::machineHas))));
+                                    HostAddressWatcher.relayed(plan),
+                                    HostAddressWatcher.watch(plan, own, peers::setHostAddresses))));
         } catch (GeneralSecurityException | SSLException | ConsoleException unusable) {
             return CompletableFuture.failedFuture(unusable);
         }
@@ -137,37 +143,38 @@ public final class NodeRelay {
      * @return the number of allocations that ended because their clients send datagrams to an address that was closed
      */
     public CompletionStage<Integer> move(RelayPlan next) {
-        Stay before = stay;
-        if (next.isAt(before.plan())) {
-            stay = new Stay(next, before.relayed(), before.watch());
+        Placement before = placement;
+        if (next.hasSameAddresses(before.plan())) {
+            placement = new Placement(next, before.relayed(), before.watch());
             return CompletableFuture.completedFuture(0);
         }
         Set<InetAddress> relayed = new HashSet<>(before.relayed());
-        relayed.addAll(OwnAddresses.relayed(next));
+        relayed.addAll(HostAddressWatcher.relayed(next));
         Set<InetAddress> own;
         try {
-            own = OwnAddresses.of(next);
+            own = HostAddressWatcher.of(next);
         } catch (ConsoleException unusable) {
             return CompletableFuture.failedFuture(unusable);
         }
         own.addAll(relayed);
         // Update the rules first, so that a new port is never reachable through the relay, even briefly.
-        peers.machineHas(own);
-        peers.relayHas(relayed, PlannedRelay.listening(next, parts));
+        peers.setHostAddresses(own);
+        peers.setRelayEndpoints(relayed, RelaySettingsFactory.listening(next, parts));
         return server.move(
-                        PlannedRelay.listeners(next),
-                        PlannedRelay.place(next),
+                        RelaySettingsFactory.listeners(next),
+                        RelaySettingsFactory.addresses(next),
                         "the relay no longer listens on that address")
                 .whenComplete((ended, failure) -> {
                     if (failure == null) {
                         before.watch().stop();
-                        stay = new Stay(next, relayed, OwnAddresses.watch(next, own, peers::machineHas));
+                        placement = new Placement(
+                                next, relayed, HostAddressWatcher.watch(next, own, peers::setHostAddresses));
                     }
                 });
     }
 
     public RelayPlan plan() {
-        return stay.plan();
+        return placement.plan();
     }
 
     public String realm() {
@@ -187,11 +194,11 @@ public final class NodeRelay {
      * Returns the load in percent: the utilization of the allocation quota or of the relay ports, whichever is higher.
      */
     public int load() {
-        return load(quotas.total(), quotas.most(), ports.inUse(), ports.size());
+        return load(quotas.total(), quotas.maxAllocations(), ports.inUse(), ports.size());
     }
 
-    static int load(int allocations, int mostAllocations, int ports, int mostPorts) {
-        long used = Math.max(100L * allocations / Math.max(1, mostAllocations), 100L * ports / Math.max(1, mostPorts));
+    static int load(int allocations, int maxAllocations, int ports, int maxPorts) {
+        long used = Math.max(100L * allocations / Math.max(1, maxAllocations), 100L * ports / Math.max(1, maxPorts));
         return (int) Math.min(100, used);
     }
 
@@ -226,12 +233,12 @@ public final class NodeRelay {
      * Takes over a connection that a shared port has accepted; see {@link RelayServer#adopt(Channel,
      * RelayServer.Adopted)}.
      */
-    public CompletionStage<Void> adopt(Channel channel, RelayServer.Adopted whose) {
-        return server.adopt(channel, whose);
+    public CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection info) {
+        return server.adopt(channel, info);
     }
 
     public CompletionStage<Void> stop(String why) {
-        stay.watch().stop();
+        placement.watch().stop();
         return server.stop(why);
     }
 }

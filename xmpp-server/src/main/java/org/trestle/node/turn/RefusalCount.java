@@ -2,16 +2,16 @@ package org.trestle.node.turn;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 
 /** The count of one refusal cause or drop reason. */
-record RefusalCount(String word, long count) {
+record RefusalCount(String label, long count) {
 
     /** Returns the non-zero counts by label: refusals first, then drops. */
     static Map<String, RefusalCount> of(RelayUsage usage) {
         Map<String, RefusalCount> counts = new LinkedHashMap<>();
-        usage.refusals().forEach((refusal, count) -> add(counts, RelayJournal.word(refusal), count));
+        usage.refusals().forEach((refusal, count) -> add(counts, RelayEventLogger.label(refusal), count));
         usage.drops()
                 .forEach((drop, count) -> add(
                         counts,
@@ -21,9 +21,9 @@ record RefusalCount(String word, long count) {
         return counts;
     }
 
-    private static void add(Map<String, RefusalCount> counts, String word, long count) {
+    private static void add(Map<String, RefusalCount> counts, String label, long count) {
         if (count > 0) {
-            counts.put(word, new RefusalCount(word, count));
+            counts.put(label, new RefusalCount(label, count));
         }
     }
 }

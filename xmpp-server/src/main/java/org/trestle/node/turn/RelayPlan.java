@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The local addresses and ports that a relay should use.
  *
- * @param words the listen addresses and interfaces as the operator specified them
+ * @param listenSpecs the listen addresses and interfaces as the operator specified them
  * @param listen the same, resolved to addresses
  * @param tlsPort 0 if there is none
  * @param sharedPort a port that the node shares between XMPP and TURN and that is reachable at the relay's address; 0
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param config the remaining settings
  */
 public record RelayPlan(
-        List<String> words,
+        List<String> listenSpecs,
         List<InetAddress> listen,
         int port,
         int tlsPort,
@@ -29,14 +29,14 @@ public record RelayPlan(
         @Nullable InetAddress publicAddress,
         TurnConfig config) {
     public RelayPlan {
-        words = List.copyOf(words);
+        listenSpecs = List.copyOf(listenSpecs);
         listen = List.copyOf(listen);
     }
 
     /** Returns whether both plans have the same addresses and ports, regardless of how the operator specified them. */
-    boolean isAt(RelayPlan other) {
+    boolean hasSameAddresses(RelayPlan other) {
         return equals(new RelayPlan(
-                words,
+                listenSpecs,
                 other.listen,
                 other.port,
                 other.tlsPort,
@@ -52,17 +52,18 @@ public record RelayPlan(
      * the relay's clients use.
      */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
-        boolean there = addresses.stream().anyMatch(InetAddress::isAnyLocalAddress) || addresses.contains(inside());
+        boolean there =
+                addresses.stream().anyMatch(InetAddress::isAnyLocalAddress) || addresses.contains(localAddress());
         return new RelayPlan(
-                words, listen, this.port, tlsPort, there ? port : 0, relayIpv4, relayIpv6, publicAddress, config);
+                listenSpecs, listen, this.port, tlsPort, there ? port : 0, relayIpv4, relayIpv6, publicAddress, config);
     }
 
     /** Returns the address that is advertised to clients. */
-    public InetAddress reached() {
-        return publicAddress == null ? inside() : publicAddress;
+    public InetAddress advertisedAddress() {
+        return publicAddress == null ? localAddress() : publicAddress;
     }
 
-    private InetAddress inside() {
+    private InetAddress localAddress() {
         InetAddress relay = relayIpv4 == null ? relayIpv6 : relayIpv4;
         return relay == null || listen.contains(relay) ? first(relay) : listen.get(0);
     }

@@ -6,19 +6,19 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.Verb;
-import org.trestle.node.pki.Identities;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.shell.ConsoleException;
 
 /** Provides the console commands, health checks and life cycle of the TURN relay. */
 public final class TurnCapability implements Capability {
     private final Cluster cluster;
-    private final Identities identities;
+    private final IdentityLoader identities;
     private final TurnControl turn;
-    private final RelayRefusals refusals;
+    private final ClusterRefusalQuery refusals;
 
-    public TurnCapability(Cluster cluster, Identities identities, TurnControl turn, RelayRefusals refusals) {
+    public TurnCapability(Cluster cluster, IdentityLoader identities, TurnControl turn, ClusterRefusalQuery refusals) {
         this.cluster = cluster;
         this.identities = identities;
         this.turn = turn;
@@ -31,33 +31,33 @@ public final class TurnCapability implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
-        List<Verb<?>> verbs = new ArrayList<>(new TurnCommands(cluster, turn, refusals).verbs());
-        verbs.addAll(new TurnPlaceCommands(cluster, identities, turn).verbs());
+    public List<ConsoleCommand<?>> commands() {
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(new TurnCommands(cluster, turn, refusals).verbs());
+        verbs.addAll(new TurnListenerCommands(cluster, identities, turn).verbs());
         verbs.addAll(new TurnCredentialCommands(cluster, turn).verbs());
         return verbs;
     }
 
     public static List<CommandDefinition<?, ?>> definitions() {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(TurnCommands.definitions());
-        definitions.addAll(TurnPlaceCommands.definitions());
+        definitions.addAll(TurnListenerCommands.definitions());
         definitions.addAll(TurnCredentialCommands.definitions());
         return definitions;
     }
 
     @Override
     public List<Check> checks() {
-        TurnControl.Relaying now = turn.relaying();
-        return turn.enabled() ? List.of(new Check(now.running(), now.words())) : List.of();
+        TurnControl.RelayStatus now = turn.status();
+        return turn.enabled() ? List.of(new Check(now.running(), now.message())) : List.of();
     }
 
     @Override
     public List<Finding> findings() throws ConsoleException {
-        return new RelayFindings(turn).now();
+        return new RelayDiagnostics(turn).now();
     }
 
     @Override
-    public void begin() throws ConsoleException {
+    public void start() throws ConsoleException {
         turn.begin();
     }
 

@@ -4,37 +4,37 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.TimeWord;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.ClusterRelays.Known;
-import org.trestle.node.turn.RelayProbes.Probed;
-import org.trestle.node.turn.TurnControl.Relaying;
-import org.trestle.turn.probe.ProbeTarget.Way;
+import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
+import org.trestle.node.turn.ClusterRelays.KnownRelay;
+import org.trestle.node.turn.TurnControl.RelayStatus;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 
 /**
- * The {@code turn} commands that operate this node's relay. {@link TurnPlaceCommands} configures its addresses, and
+ * The {@code turn} commands that operate this node's relay. {@link TurnListenerCommands} configures its addresses, and
  * {@link TurnCredentialCommands} its credentials.
  */
 public final class TurnCommands {
     /** The default time that {@code turn disable} waits for allocations to end. */
-    private static final Duration USUAL_DRAIN = Duration.ofHours(1);
+    private static final Duration DEFAULT_DRAIN_TIMEOUT = Duration.ofHours(1);
 
-    private static final Duration LONGEST_DRAIN = Duration.ofHours(24);
+    private static final Duration MAX_DRAIN_TIMEOUT = Duration.ofHours(24);
     private static final String NOW = "--now";
     private static final String WAIT = "--wait";
 
-    private static final Fields<Known> RELAY = Fields.<Known>of()
-            .with("Node", "node", Schema.TEXT, Known::name)
+    private static final Fields<KnownRelay> RELAY = Fields.<KnownRelay>of()
+            .with("Node", "node", Schema.TEXT, KnownRelay::name)
             .with("Address", "address", Schema.TEXT, known -> known.relay().host())
             .with("Port", "port", Schema.NUMBER, known -> known.relay().port())
             .with(
@@ -57,46 +57,46 @@ public final class TurnCommands {
             .with("Load", "load", Schema.TEXT, known -> known.relay().load() + " %")
             .with("STATUS", "status", Schema.TEXT, TurnCommands::condition);
 
-    private static final Fields<List<Known>> RELAYS =
+    private static final Fields<List<KnownRelay>> RELAYS =
             Fields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");
 
     private final Cluster cluster;
     private final TurnControl turn;
-    private final RelayRefusals refusals;
-    private final TurnChange change;
+    private final ClusterRefusalQuery refusals;
+    private final TurnReconfigurer change;
 
-    public TurnCommands(Cluster cluster, TurnControl turn, RelayRefusals refusals) {
+    public TurnCommands(Cluster cluster, TurnControl turn, ClusterRefusalQuery refusals) {
         this.cluster = cluster;
         this.turn = turn;
         this.refusals = refusals;
-        this.change = new TurnChange(cluster, turn);
+        this.change = new TurnReconfigurer(cluster, turn);
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<TurnCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn",
                         "",
                         "shows how this node's relay is configured",
-                        TurnConfiguration.FIELDS,
+                        TurnConfigView.FIELDS,
                         (commands, request) -> commands.show()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn status",
                         "",
                         "shows the state and usage of this node's relay",
                         TurnStatus.FIELDS,
                         (commands, request) -> commands.status()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn refusals",
                         "",
                         "shows the clients that were refused on all nodes, and the actual cause",
-                        TurnRefusals.FIELDS,
+                        TurnRefusalsView.FIELDS,
                         (commands, request) -> commands.refusals.all(request)),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn relays", "", "lists the relays of the cluster", RELAYS, TurnCommands::relays),
                 CommandDefinition.change(
                         "turn enable", "", "starts the relay of this node", (commands, request) -> commands.enable()),
@@ -115,33 +115,33 @@ public final class TurnCommands {
                         "",
                         "restarts the relay, which ends all allocations",
                         (commands, request) -> commands.restart()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn probe",
                         "[<from-node>] [<to-node>]",
                         "sends a packet through two relays of the cluster and reports the result",
-                        TurnProbes.FIELDS,
+                        TurnProbeView.FIELDS,
                         TurnCommands::probe),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "probe turn",
                         "[<from-node>] [<to-node>]",
                         "the same as \"turn probe\"",
-                        TurnProbes.FIELDS,
+                        TurnProbeView.FIELDS,
                         TurnCommands::probe));
     }
 
-    private TurnConfiguration show() {
-        return new TurnConfiguration(turn.enabled(), turn.realm(), turn.shared().book(), turn.relaying());
+    private TurnConfigView show() {
+        return new TurnConfigView(turn.enabled(), turn.realm(), turn.shared().credentials(), turn.status());
     }
 
     private TurnStatus status() throws ConsoleException {
-        Relaying now = turn.relaying();
+        RelayStatus now = turn.status();
         Map<String, RefusalCount> refused = RefusalCount.of(turn.usage());
         return new TurnStatus(
                 now, turn.usage(), List.copyOf(refused.values()), turn.journal().keys());
     }
 
-    private List<Known> relays(Request request) {
-        Freshness.await(cluster, request);
+    private List<KnownRelay> relays(Request request) {
+        ReadBarrier.await(cluster, request);
         return turn.relays();
     }
 
@@ -150,27 +150,29 @@ public final class TurnCommands {
         return number == 0 ? null : number;
     }
 
-    private static String condition(Known known) {
-        return !known.alive() ? "its node is down" : known.relay().taking() ? "relaying" : "takes no new allocations";
+    private static String condition(KnownRelay known) {
+        return !known.alive()
+                ? "its node is down"
+                : known.relay().accepting() ? "relaying" : "takes no new allocations";
     }
 
-    private Done enable() throws ConsoleException {
-        change.to(change.now().withEnabled(true));
+    private Confirmation enable() throws ConsoleException {
+        change.apply(change.now().withEnabled(true));
         turn.resume();
-        Await.everywhere(cluster);
-        Relaying now = turn.relaying();
+        Await.appliedEverywhere(cluster);
+        RelayStatus now = turn.status();
         if (!now.running()) {
-            throw new ConsoleException(now.words());
+            throw new ConsoleException(now.message());
         }
-        return Done.of("TURN server enabled on " + String.join(" ", now.listening()));
+        return Confirmation.of("TURN server enabled on " + String.join(" ", now.listening()));
     }
 
-    private Done disable(Request request) throws ConsoleException {
+    private Confirmation disable(Request request) throws ConsoleException {
         if (request.has(NOW) && request.option(WAIT) != null) {
             throw new ConsoleException("--now and --wait cannot be combined; nothing was changed");
         }
         Duration wait = request.has(NOW) ? Duration.ZERO : wait(request);
-        change.to(change.now().withEnabled(false));
+        change.apply(change.now().withEnabled(false));
         turn.drain(wait);
         return drained(
                 "TURN server disabled",
@@ -178,10 +180,10 @@ public final class TurnCommands {
                 "\"turn disable --now\" ends them, \"turn enable\" enables the relay again");
     }
 
-    private Done drain(Request request) throws ConsoleException {
+    private Confirmation drain(Request request) throws ConsoleException {
         Duration wait = wait(request);
-        if (!turn.relaying().running()) {
-            throw new ConsoleException(turn.relaying().words());
+        if (!turn.status().running()) {
+            throw new ConsoleException(turn.status().message());
         }
         turn.drain(wait);
         return drained(
@@ -190,35 +192,35 @@ public final class TurnCommands {
                 "\"turn drain --wait 0s\" ends them");
     }
 
-    private Done drained(String stopped, String begun, String more) throws ConsoleException {
-        Await.everywhere(cluster);
-        Relaying now = turn.relaying();
+    private Confirmation drained(String stopped, String begun, String more) throws ConsoleException {
+        Await.appliedEverywhere(cluster);
+        RelayStatus now = turn.status();
         if (!now.running()) {
-            return Done.of(stopped);
+            return Confirmation.of(stopped);
         }
-        return Done.of(begun + ": it takes no new allocations; " + now.allocations()
+        return Confirmation.of(begun + ": it takes no new allocations; " + now.allocations()
                 + " remain, and it stops when they have ended, at " + now.deadline() + " at the latest. " + more);
     }
 
     private static Duration wait(Request request) throws ConsoleException {
         String text = request.option(WAIT);
-        return text == null ? USUAL_DRAIN : TimeWord.read(text, LONGEST_DRAIN);
+        return text == null ? DEFAULT_DRAIN_TIMEOUT : TimeArgument.parseDuration(text, MAX_DRAIN_TIMEOUT);
     }
 
-    private Done restart() throws ConsoleException {
+    private Confirmation restart() throws ConsoleException {
         if (!turn.enabled()) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "the relay is disabled on this node; start it with \"turn enable\"");
+                    ErrorCategory.CONFLICT, "the relay is disabled on this node; start it with \"turn enable\"");
         }
         turn.restart();
-        Await.everywhere(cluster);
-        return Done.of("TURN server restarted");
+        Await.appliedEverywhere(cluster);
+        return Confirmation.of("TURN server restarted");
     }
 
-    private List<Probed> probe(Request request) throws ConsoleException {
-        Freshness.await(cluster, request);
+    private List<ProbeReport> probe(Request request) throws ConsoleException {
+        ReadBarrier.await(cluster, request);
         String from = request.argumentOrNull(0);
         String to = request.argumentOrNull(1);
-        return turn.probe(from == null ? "" : from, to == null ? "" : to, List.of(Way.values()));
+        return turn.probe(from == null ? "" : from, to == null ? "" : to, List.of(Protocol.values()));
     }
 }

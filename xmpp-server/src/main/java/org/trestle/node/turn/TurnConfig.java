@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The node-local configuration of the TURN relay. In a cluster, users, keys and the realm are replicated and set on the
@@ -36,9 +36,9 @@ public record TurnConfig(
         @Nullable String name,
         PortRange relayPorts,
         NodeConfig.Tls tls,
-        List<Network> proxies,
-        List<Network> allow,
-        List<Network> deny,
+        List<IpNetwork> proxies,
+        List<IpNetwork> allow,
+        List<IpNetwork> deny,
         boolean loopbackPeers,
         Quotas quotas,
         Limits limits,

@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
-import org.trestle.turn.probe.ProbeTarget.Way;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 
 /**
  * The interface through which commands inspect and control the node's TURN relay. Settings are stored in the node's
@@ -37,10 +37,10 @@ public interface TurnControl {
     String realm();
 
     /** Returns the record of refusals and key usage on this node. */
-    RelayJournal journal();
+    RelayEventLogger journal();
 
     /** Returns the current status of the relay. */
-    Relaying relaying();
+    RelayStatus status();
 
     /**
      * Returns the number of allocations that have ended since the node started because the relay stopped using an
@@ -52,16 +52,16 @@ public interface TurnControl {
     RelayUsage usage() throws ConsoleException;
 
     /** Returns the cluster's relays and their availability, with this node's relay first. */
-    List<ClusterRelays.Known> relays();
+    List<ClusterRelays.KnownRelay> relays();
 
     /** Refuses new allocations, and stops the relay when none are left or at the deadline. */
     void drain(Duration deadline) throws ConsoleException;
 
     /** Redirects new allocations to the other relays while {@code on} is true. Existing allocations continue. */
-    void turnAway(boolean on);
+    void setRedirecting(boolean on);
 
     /** Returns the creation times of the current allocations, oldest first. */
-    List<Instant> calls() throws ConsoleException;
+    List<Instant> allocationStartTimes() throws ConsoleException;
 
     /** Starts the relay if it is not running, and accepts new allocations again. */
     void resume() throws ConsoleException;
@@ -73,7 +73,8 @@ public interface TurnControl {
      * Sends packets through the relays of these nodes over each of the given transports. An empty name selects nodes
      * automatically.
      */
-    List<RelayProbes.Probed> probe(String from, String to, List<Way> ways) throws ConsoleException;
+    List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
+            throws ConsoleException;
 
     Instant now();
 
@@ -81,7 +82,7 @@ public interface TurnControl {
      * The current status of the relay.
      *
      * @param running whether its ports are open
-     * @param words the text of the {@code STATUS} field
+     * @param message the text of the {@code STATUS} field
      * @param listening the listen addresses as the operator specified them
      * @param relayAddress the address of the relayed ports; null while it is unknown
      * @param publicAddress the address advertised instead, or null
@@ -93,9 +94,9 @@ public interface TurnControl {
      * @param allocations the current number of allocations
      * @param deadline the time at which a draining relay stops; null if it is not draining
      */
-    record Relaying(
+    record RelayStatus(
             boolean running,
-            String words,
+            String message,
             List<String> listening,
             @Nullable String relayAddress,
             @Nullable String publicAddress,

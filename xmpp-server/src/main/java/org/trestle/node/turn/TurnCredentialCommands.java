@@ -8,21 +8,21 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.EnableArgument;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Switch;
-import org.trestle.node.console.TimeWord;
+import org.trestle.node.console.TimeArgument;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.credentials.Issued;
+import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.LongTermKey;
 import org.trestle.xmpp.jid.FullJid;
@@ -37,17 +37,17 @@ public final class TurnCredentialCommands {
     private static final String SECRET_FILE = "--secret-file";
 
     /** The maximum name length, which leaves room in the username for the expiry and a generation. */
-    private static final int LONGEST_NAME = StaticUser.LONGEST_NAME - 32;
+    private static final int MAX_NAME_BYTES = StaticUser.MAX_NAME_BYTES - 32;
 
-    private static final Duration SHORTEST = Duration.ofMinutes(1);
-    private static final Duration LONGEST = Duration.ofDays(30);
+    private static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
+    private static final Duration MAX_LIFETIME = Duration.ofDays(30);
 
-    private record IssuedHere(Issued issued, String realm) {}
+    private record IssuedWithRealm(IssuedCredentials issued, String realm) {}
 
-    private static final Fields<IssuedHere> ISSUED = Fields.<IssuedHere>of()
+    private static final Fields<IssuedWithRealm> ISSUED = Fields.<IssuedWithRealm>of()
             .with("Username", "username", Schema.TEXT, here -> here.issued().username())
             .with("Password", "password", Schema.TEXT, here -> here.issued().password())
-            .with("Realm", "realm", Schema.TEXT, IssuedHere::realm)
+            .with("Realm", "realm", Schema.TEXT, IssuedWithRealm::realm)
             .with("Expires", "expires", Schema.TEXT, here -> here.issued().expires());
 
     private final Cluster cluster;
@@ -58,7 +58,7 @@ public final class TurnCredentialCommands {
         this.turn = turn;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -70,11 +70,11 @@ public final class TurnCredentialCommands {
                         "adds a user and sets the realm (legacy syntax); the password is visible on the "
                                 + "command line",
                         TurnCredentialCommands::all),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "turn credentials list",
                         "[--show-secrets]",
                         "lists users and the keys of time-limited credentials",
-                        TurnCredentials.FIELDS,
+                        TurnCredentialsView.FIELDS,
                         TurnCredentialCommands::list),
                 CommandDefinition.change(
                         "turn credentials add",
@@ -132,56 +132,57 @@ public final class TurnCredentialCommands {
     }
 
     private void done(CompletionStage<?> stage) throws ConsoleException {
-        Await.everywhere(cluster, stage);
+        Await.appliedEverywhere(cluster, stage);
     }
 
-    private Done all(Request request) throws ConsoleException {
+    private Confirmation all(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(2));
         done(shared().user(user(request.argument(0), request.argument(1))));
-        return Done.of("user " + request.argument(0) + " may use the relays, realm " + realm + setRealm(realm));
+        return Confirmation.of("user " + request.argument(0) + " may use the relays, realm " + realm + setRealm(realm));
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String password = request.secret(PASSWORD_FILE, "password", true);
         done(shared().user(user(request.argument(0), password)));
-        return Done.of("user " + request.argument(0) + " may use the relays");
+        return Confirmation.of("user " + request.argument(0) + " may use the relays");
     }
 
     private static StaticUser user(String name, String password) throws ConsoleException {
         if (name.isBlank() || password.isEmpty()) {
             throw new ConsoleException("a user needs a name and a password; nothing was changed");
         }
-        if (!name.equals(Printable.of(name))) {
+        if (!name.equals(TerminalEscaper.of(name))) {
             throw new ConsoleException("the name contains unprintable characters; nothing was changed");
         }
-        if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.LONGEST_NAME) {
-            throw new ConsoleException("the name is too long; at most " + StaticUser.LONGEST_NAME + " octets");
+        if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.MAX_NAME_BYTES) {
+            throw new ConsoleException("the name is too long; at most " + StaticUser.MAX_NAME_BYTES + " octets");
         }
         return new StaticUser(name, password);
     }
 
-    private Done del(Request request) throws ConsoleException {
+    private Confirmation del(Request request) throws ConsoleException {
         done(shared().removeUser(request.argument(0)));
-        return Done.of("user " + request.argument(0) + " is refused from the next request on");
+        return Confirmation.of("user " + request.argument(0) + " is refused from the next request on");
     }
 
-    private TurnCredentials list(Request request) {
-        Freshness.await(cluster, request);
-        return new TurnCredentials(shared().book(), turn.realm(), shared().lifetime(), request.has(Usage.SHOW_SECRETS));
+    private TurnCredentialsView list(Request request) {
+        ReadBarrier.await(cluster, request);
+        return new TurnCredentialsView(
+                shared().credentials(), turn.realm(), shared().lifetime(), request.has(Usage.SHOW_SECRETS));
     }
 
-    private Done rotate(Request request) throws ConsoleException, IOException {
+    private Confirmation rotate(Request request) throws ConsoleException, IOException {
         String secret = request.option(SECRET_FILE) == null ? null : request.secret(SECRET_FILE, "key", false);
-        return Done.of(rotated(secret));
+        return Confirmation.of(rotated(secret));
     }
 
     private String rotated(@org.jspecify.annotations.Nullable String secret) throws ConsoleException {
-        if (secret != null && secret.length() < SharedKey.LEAST) {
-            throw new ConsoleException(
-                    "the key is too short; at least " + SharedKey.LEAST + " characters; nothing was changed");
+        if (secret != null && secret.length() < SharedKey.MIN_SECRET_LENGTH) {
+            throw new ConsoleException("the key is too short; at least " + SharedKey.MIN_SECRET_LENGTH
+                    + " characters; nothing was changed");
         }
-        SharedKey key = Await.everywhere(cluster, shared().rotate(secret, turn.now()));
-        List<String> others = shared().book().keys().stream()
+        SharedKey key = Await.appliedEverywhere(cluster, shared().rotate(secret, turn.now()));
+        List<String> others = shared().credentials().keys().stream()
                 .filter(other -> other.valid() && other.epoch() != key.epoch())
                 .map(other -> Integer.toString(other.epoch()))
                 .toList();
@@ -192,7 +193,7 @@ public final class TurnCredentialCommands {
         return "new credentials are issued with the key of epoch " + key.epoch() + stay;
     }
 
-    private Done retire(Request request) throws ConsoleException {
+    private Confirmation retire(Request request) throws ConsoleException {
         int epoch;
         try {
             epoch = Integer.parseInt(request.argument(0));
@@ -201,33 +202,35 @@ public final class TurnCredentialCommands {
                     "\"" + request.argument(0) + "\" is not an epoch; \"turn credentials list\" shows them");
         }
         done(shared().retire(epoch, turn.now()));
-        return Done.of("credentials issued with the key of epoch " + epoch + " are refused from the next request on");
+        return Confirmation.of(
+                "credentials issued with the key of epoch " + epoch + " are refused from the next request on");
     }
 
-    private Done revoke(Request request) throws ConsoleException {
+    private Confirmation revoke(Request request) throws ConsoleException {
         String name = named(request);
-        if (shared().book().users().containsKey(LongTermKey.opaque(name))) {
+        if (shared().credentials().users().containsKey(LongTermKey.opaque(name))) {
             throw new ConsoleException(name + " is a user with a password; type \"turn credentials del " + name + "\"");
         }
-        String client = asClientsAreNamed(name);
+        String client = normalizedJid(name);
         done(shared().revoke(name));
         if (!client.equals(name)) {
             done(shared().revoke(client));
         }
-        Revocation revocation = shared().book().revoked().get(name);
-        String whose = client.equals(name) ? name : name + " (for clients: " + client + ")";
-        return Done.of("existing credentials of " + whose + " are refused from the next request on; new ones are valid"
-                + (revocation == null
-                        ? ""
-                        : ". Programs that issue credentials with a shared key must use the username expiry;"
-                                + revocation.generation() + ":name for this user until they use a newer key"));
+        Revocation revocation = shared().credentials().revoked().get(name);
+        String subject = client.equals(name) ? name : name + " (for clients: " + client + ")";
+        return Confirmation.of(
+                "existing credentials of " + subject + " are refused from the next request on; new ones are valid"
+                        + (revocation == null
+                                ? ""
+                                : ". Programs that issue credentials with a shared key must use the username expiry;"
+                                        + revocation.generation() + ":name for this user until they use a newer key"));
     }
 
     /**
      * Returns the name as it appears in the credentials of the client or call bridge with this JID. Without this
      * normalization, a name with upper case, a resource or another Unicode form would revoke nothing.
      */
-    private static String asClientsAreNamed(String name) {
+    private static String normalizedJid(String name) {
         Jid jid = name.indexOf('@') > 0 || name.indexOf('.') > 0 ? Jid.parse(name) : null;
         if (jid == null) {
             return name;
@@ -241,49 +244,49 @@ public final class TurnCredentialCommands {
         if (name.isBlank()) {
             throw new ConsoleException("the name is empty; usage: turn credentials issue|revoke <name>");
         }
-        if (name.getBytes(StandardCharsets.UTF_8).length > LONGEST_NAME) {
-            throw new ConsoleException("the name is too long; at most " + LONGEST_NAME + " octets");
+        if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
+            throw new ConsoleException("the name is too long; at most " + MAX_NAME_BYTES + " octets");
         }
         return name;
     }
 
-    private IssuedHere issue(Request request) throws ConsoleException {
-        Issued issued = shared().book().issue(named(request), shared().lifetime(), turn.now());
+    private IssuedWithRealm issue(Request request) throws ConsoleException {
+        IssuedCredentials issued = shared().credentials().issue(named(request), shared().lifetime(), turn.now());
         if (issued == null) {
             throw new ConsoleException(
-                    shared().book().timeLimited()
+                    shared().credentials().timeLimited()
                             ? "there is no key yet; type \"turn credentials rotate\""
                             : "time-limited credentials are switched off; type"
                                     + " \"turn short_term_credentials_mode enable\"");
         }
-        return new IssuedHere(issued, turn.realm());
+        return new IssuedWithRealm(issued, turn.realm());
     }
 
-    private Done lifetime(Request request) throws ConsoleException {
-        Duration lifetime = TimeWord.read(request.argument(0), LONGEST);
-        if (lifetime.compareTo(SHORTEST) < 0) {
+    private Confirmation lifetime(Request request) throws ConsoleException {
+        Duration lifetime = TimeArgument.parseDuration(request.argument(0), MAX_LIFETIME);
+        if (lifetime.compareTo(MIN_LIFETIME) < 0) {
             throw new ConsoleException(
                     "too short; at least 1m. Calls can outlast their credentials, but a new call needs "
                             + "time to start");
         }
         done(shared().lifetime(lifetime));
-        return Done.of("new credentials are valid for " + lifetime.toMinutes() + " minutes");
+        return Confirmation.of("new credentials are valid for " + lifetime.toMinutes() + " minutes");
     }
 
-    private Done shortTerm(Request request) throws ConsoleException {
+    private Confirmation shortTerm(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
         SharedKey there = shared().inUse(request.argument(0));
         // Existing runbooks run this command on each node in turn.
         String done = there == null
                 ? rotated(request.argument(0))
                 : "new credentials are already issued with this key, which has epoch " + there.epoch();
-        return Done.of(done + setRealm(realm));
+        return Confirmation.of(done + setRealm(realm));
     }
 
-    private Done mode(Request request) throws ConsoleException {
-        boolean on = Switch.read(request);
+    private Confirmation mode(Request request) throws ConsoleException {
+        boolean on = EnableArgument.read(request);
         done(shared().timeLimited(on));
-        return Done.of(
+        return Confirmation.of(
                 on
                         ? "clients and call bridges get time-limited credentials, and relays accept them"
                         : "from the next request on, relays accept only users with a password; clients and "
@@ -291,8 +294,8 @@ public final class TurnCredentialCommands {
                                 + "run \"turn short_term_credentials_mode enable\"");
     }
 
-    private Done realm(String realm) throws ConsoleException {
-        return Done.of("the realm is " + realm + " on all nodes" + setRealm(checkedRealm(realm)));
+    private Confirmation realm(String realm) throws ConsoleException {
+        return Confirmation.of("the realm is " + realm + " on all nodes" + setRealm(checkedRealm(realm)));
     }
 
     /** Sets the realm and returns a message about the consequences, or an empty string if the realm is unchanged. */
@@ -306,7 +309,7 @@ public final class TurnCredentialCommands {
 
     private static String checkedRealm(String realm) throws ConsoleException {
         int octets = realm.getBytes(StandardCharsets.UTF_8).length;
-        if (!realm.equals(Printable.of(realm)) || realm.isBlank()) {
+        if (!realm.equals(TerminalEscaper.of(realm)) || realm.isBlank()) {
             throw new ConsoleException("the realm is empty or contains unprintable characters; nothing was changed");
         }
         if (octets > RelaySettings.MAX_REALM_BYTES) {

@@ -15,11 +15,11 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
-import org.trestle.node.pki.Concern;
-import org.trestle.node.pki.Expiry;
+import org.trestle.node.pki.CertificateExpiryTracker;
+import org.trestle.node.pki.CertificateProblem;
+import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.pki.Preflight;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
@@ -42,16 +42,16 @@ public final class TurnIdentity {
     private final Supplier<Instant> clock;
     private final ServerKeys keys;
 
-    TurnIdentity(TurnService.Parts parts, TurnState state) throws PkiException {
+    TurnIdentity(TurnService.Dependencies parts, TurnState state) throws PkiException {
         this.fallback = parts.fallback();
         this.clock = parts.timers()::now;
-        this.source = new IdentitySource(new IdentitySource.Parts(
+        this.source = new IdentitySource(new IdentitySource.Dependencies(
                 "the relay's",
                 "turn",
                 parts.files(),
                 parts.config().tls(),
                 fallback::get,
-                Preflight.of(parts.node()),
+                CertificateValidator.of(parts.node()),
                 clock));
         this.keys = new ServerKeys(source.read(state.certificate()));
     }
@@ -62,7 +62,7 @@ public final class TurnIdentity {
      */
     void load(TurnState state) throws ConsoleException {
         try {
-            show(source.read(state.certificate()));
+            activate(source.read(state.certificate()));
         } catch (PkiException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
@@ -71,16 +71,16 @@ public final class TurnIdentity {
     /**
      * Installs the renewed source files of the installed certificate. Returns null if they are unchanged or unusable.
      */
-    NodeState.@Nullable Certificate follow(TurnState state) {
-        return source.follow(state.certificate(), now(), null);
+    NodeState.@Nullable Certificate installRenewed(TurnState state) {
+        return source.installRenewed(state.certificate(), now(), null);
     }
 
     /** Reloads the files, which may have been renewed. An unusable certificate never replaces a usable one. */
     void renew(TurnState state) {
-        show(source.renew(state.certificate(), now(), null));
+        activate(source.renew(state.certificate(), now(), null));
     }
 
-    private void show(ServerIdentity fresh) {
+    private void activate(ServerIdentity fresh) {
         if (!fresh.equals(now())) {
             log.info(
                     "the relay now uses the certificate {} (valid until {})",
@@ -93,9 +93,10 @@ public final class TurnIdentity {
     /**
      * Returns the problems with the relay's own certificate, excluding one that it shares with the node. Thread-safe.
      */
-    List<Concern> concerns() {
-        Concern ending = now().equals(fallback.get()) ? null : Expiry.ofRelay(now(), clock.get());
-        return Stream.of(ending, source.concern()).filter(Objects::nonNull).toList();
+    List<CertificateProblem> problems() {
+        CertificateProblem ending =
+                now().equals(fallback.get()) ? null : CertificateExpiryTracker.ofRelay(now(), clock.get());
+        return Stream.of(ending, source.problem()).filter(Objects::nonNull).toList();
     }
 
     /** Returns a key manager that selects the current certificate for each handshake. */

@@ -16,9 +16,9 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.NetLimits;
 import org.trestle.turn.relay.DropReason;
-import org.trestle.turn.relay.Refusal;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelayCounters.Count;
+import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 
 /** Exposes the relay's counters as meters. The counters restart at zero when the relay restarts. */
@@ -33,21 +33,21 @@ public final class TurnMeters implements AutoCloseable {
         for (Transport transport : Transport.values()) {
             meters.add(Gauge.builder("turn.allocations", turn, service -> service.allocations(transport))
                     .description("Clients that have an allocation now, by their transport to the relay")
-                    .tag("transport", word(transport))
+                    .tag("transport", label(transport))
                     .register(registry));
         }
         meters.add(Gauge.builder("turn.connections", turn, TurnService::connections)
                 .register(registry));
         for (Count count : Count.values()) {
             if (count != Count.ALLOCATIONS_NOW) {
-                count("turn." + word(count), "", "", counters -> counters.get(count));
+                count("turn." + label(count), "", "", counters -> counters.get(count));
             }
         }
-        for (Refusal refusal : Refusal.values()) {
-            count("turn.refused", "cause", word(refusal), counters -> counters.get(refusal));
+        for (RelayRefusal refusal : RelayRefusal.values()) {
+            count("turn.refused", "cause", label(refusal), counters -> counters.get(refusal));
         }
         for (DropReason drop : DropReason.values()) {
-            count("turn.dropped", "reason", word(drop), counters -> counters.get(drop));
+            count("turn.dropped", "reason", label(drop), counters -> counters.get(drop));
         }
         for (NetCounters.Count count : NetCounters.Count.values()) {
             if (count != NetCounters.Count.CONNECTIONS_NOW) {
@@ -59,7 +59,7 @@ public final class TurnMeters implements AutoCloseable {
 
     /** The relay enforces these limits itself and has its own counters, so the refusals are copied when the use is read. */
     private void budgets() {
-        NetLimits limits = TurnMemory.limits(turn.config());
+        NetLimits limits = RelayHeapLimit.limits(turn.config());
         budget(
                 Resource.TURN_CONNECTIONS,
                 turn::connections,
@@ -109,11 +109,11 @@ public final class TurnMeters implements AutoCloseable {
                         service -> service.netCounters().stream()
                                 .mapToLong(counters -> counters.get(count))
                                 .sum())
-                .tag("event", word(count))
+                .tag("event", label(count))
                 .register(registry));
     }
 
-    private static String word(Enum<?> name) {
+    private static String label(Enum<?> name) {
         return name.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 

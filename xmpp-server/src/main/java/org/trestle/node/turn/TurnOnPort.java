@@ -25,7 +25,7 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
     @FunctionalInterface
     public interface Taker {
         @Nullable
-        CompletionStage<Void> adopt(Channel channel, RelayServer.Adopted whose);
+        CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection whose);
     }
 
     @Override
@@ -34,7 +34,7 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
     }
 
     @Override
-    public String missing() {
+    public String unavailableTag() {
         return "no-relay";
     }
 
@@ -44,19 +44,20 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
     }
 
     @Override
-    public boolean isMeant(@Nullable String serverName, String address) {
+    public boolean matchesWithoutAlpn(@Nullable String serverName, String address) {
         return certified.test(serverName, address);
     }
 
     /** Detects the STUN magic cookie (RFC 8489 section 5), with which every TURN client begins. */
     @Override
-    public @Nullable Boolean begins(ByteBuf bytes) {
+    public @Nullable Boolean recognizes(ByteBuf bytes) {
         return RelayServer.beginsLikeTurn(bytes);
     }
 
     @Override
-    public @Nullable CompletionStage<Void> take(Channel channel, Caller caller) {
-        return taker.adopt(channel, new RelayServer.Adopted(caller.encrypted(), caller.client(), caller.server()));
+    public @Nullable CompletionStage<Void> takeOver(Channel channel, Caller caller) {
+        return taker.adopt(
+                channel, new RelayServer.AdoptedConnection(caller.encrypted(), caller.client(), caller.server()));
     }
 
     @Override

@@ -12,26 +12,26 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.Options;
-import org.trestle.turn.credentials.CredentialBook;
+import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
-import org.trestle.turn.journal.Printable;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.journal.TerminalEscaper;
+import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.relay.RelaySettings;
 
 /** Reads {@code trestle.turn}. */
 public final class TurnOptions {
     private static final String TURN = "trestle.turn.";
-    private static final int MANY = 1_000_000;
-    private static final long FASTEST = 1L << 40;
-    private static final Duration LONGEST_DRAIN = Duration.ofHours(24);
+    private static final int MAX_COUNT = 1_000_000;
+    private static final long MAX_BYTES_PER_SECOND = 1L << 40;
+    private static final Duration MAX_DRAIN_TIMEOUT = Duration.ofHours(24);
     private static final String NETWORKS =
             "a list of networks, such as [\"10.1.0.0/16\", \"192.0.2.7/32\", \"fd00::/8\"]";
     private static final String USERS =
-            "a list of users, such as [\"name:password\"], each once, with names of at most " + StaticUser.LONGEST_NAME
-                    + " octets";
-    private static final String KEYS = "a list of at most " + CredentialBook.MOST_KEYS + " keys of " + SharedKey.LEAST
-            + " characters or more, each once";
+            "a list of users, such as [\"name:password\"], each once, with names of at most "
+                    + StaticUser.MAX_NAME_BYTES + " octets";
+    private static final String KEYS = "a list of at most " + CredentialSnapshot.MAX_KEYS + " keys of "
+            + SharedKey.MIN_SECRET_LENGTH + " characters or more, each once";
     private static final String REALM = "1 to " + RelaySettings.MAX_REALM_BYTES
             + " printable octets, such as \"turn\", or null for \"trestle\": it need not be a "
             + "domain, and it must be short because it is part of the response to small " + "unauthenticated packets";
@@ -48,19 +48,19 @@ public final class TurnOptions {
                 options.flag(TURN + "dtls"),
                 options.flag(TURN + "icmp"),
                 address(options, "relay-address"),
-                outer(options),
+                publicAddress(options),
                 name(options),
                 ports(options),
                 options.keyAndCertificate(TURN + "tls."),
-                options.list(TURN + "proxies", NETWORKS, Network::of),
-                options.list(TURN + "peers.allow", NETWORKS, Network::of),
-                options.list(TURN + "peers.deny", NETWORKS, Network::of),
+                options.list(TURN + "proxies", NETWORKS, IpNetwork::of),
+                options.list(TURN + "peers.allow", NETWORKS, IpNetwork::of),
+                options.list(TURN + "peers.deny", NETWORKS, IpNetwork::of),
                 options.flag(TURN + "peers.loopback"),
                 quotas(options),
                 new TurnConfig.Limits(
-                        options.count(TURN + "limits.connections", 1, MANY),
-                        options.count(TURN + "limits.connections-per-address", 1, MANY)),
-                options.duration(TURN + "drain", Duration.ZERO, LONGEST_DRAIN),
+                        options.count(TURN + "limits.connections", 1, MAX_COUNT),
+                        options.count(TURN + "limits.connections-per-address", 1, MAX_COUNT)),
+                options.duration(TURN + "drain", Duration.ZERO, MAX_DRAIN_TIMEOUT),
                 users(options),
                 keys(options));
     }
@@ -69,26 +69,26 @@ public final class TurnOptions {
         String realm = options.textOrNull(TURN + "realm");
         if (realm != null
                 && (realm.getBytes(StandardCharsets.UTF_8).length > RelaySettings.MAX_REALM_BYTES
-                        || !realm.equals(Printable.of(realm)))) {
-            throw options.wrong(TURN + "realm", REALM);
+                        || !realm.equals(TerminalEscaper.of(realm)))) {
+            throw options.invalid(TURN + "realm", REALM);
         }
         return realm;
     }
 
-    private static @Nullable String outer(Options options) throws ConfigurationException {
+    private static @Nullable String publicAddress(Options options) throws ConfigurationException {
         String text = address(options, "public-address");
         InetAddress address = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
         if (address != null && (address.isAnyLocalAddress() || address.isMulticastAddress())) {
-            throw options.wrong(TURN + "public-address", "the address of one machine, as clients see it, or null");
+            throw options.invalid(TURN + "public-address", "the address of one machine, as clients see it, or null");
         }
         return text;
     }
 
     private static @Nullable String name(Options options) throws ConfigurationException {
         String name = options.textOrNull(TURN + "name");
-        String complaint = name == null ? null : HostName.complaint(name);
+        String complaint = name == null ? null : HostName.problem(name);
         if (complaint != null) {
-            throw options.wrong(
+            throw options.invalid(
                     TURN + "name", "the name of this host, such as turn1.example.com, or null; this " + complaint);
         }
         return name;
@@ -97,7 +97,7 @@ public final class TurnOptions {
     private static @Nullable String address(Options options, String name) throws ConfigurationException {
         String text = options.textOrNull(TURN + name);
         if (text != null && NetUtil.createInetAddressFromIpAddressString(text) == null) {
-            throw options.wrong(TURN + name, "an IPv4 or IPv6 address, or null");
+            throw options.invalid(TURN + name, "an IPv4 or IPv6 address, or null");
         }
         return text;
     }
@@ -114,23 +114,23 @@ public final class TurnOptions {
                 return range;
             }
         } catch (NumberFormatException notNumbers) {
-            throw options.wrong(name, expected);
+            throw options.invalid(name, expected);
         }
-        throw options.wrong(name, expected);
+        throw options.invalid(name, expected);
     }
 
     private static TurnConfig.Quotas quotas(Options options) throws ConfigurationException {
         String quotas = TURN + "quotas.";
         return new TurnConfig.Quotas(
-                options.count(quotas + "allocations", 1, MANY),
-                options.count(quotas + "allocations-per-user", 1, MANY),
-                options.count(quotas + "allocations-per-address", 1, MANY),
+                options.count(quotas + "allocations", 1, MAX_COUNT),
+                options.count(quotas + "allocations-per-user", 1, MAX_COUNT),
+                options.count(quotas + "allocations-per-address", 1, MAX_COUNT),
                 options.count(quotas + "permissions", 1, 10_000),
                 options.count(quotas + "channels", 1, 4096),
-                options.size(quotas + "bytes-per-allocation", FASTEST),
-                options.size(quotas + "bytes-per-user", FASTEST),
-                options.size(quotas + "bytes", FASTEST),
-                options.count(quotas + "challenges", 1, MANY));
+                options.size(quotas + "bytes-per-allocation", MAX_BYTES_PER_SECOND),
+                options.size(quotas + "bytes-per-user", MAX_BYTES_PER_SECOND),
+                options.size(quotas + "bytes", MAX_BYTES_PER_SECOND),
+                options.count(quotas + "challenges", 1, MAX_COUNT));
     }
 
     /** Parses a user. The exception never includes the invalid text, because it may contain a password. */
@@ -140,7 +140,7 @@ public final class TurnOptions {
             throw new IllegalArgumentException("not name:password");
         }
         String name = text.substring(0, colon);
-        if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.LONGEST_NAME) {
+        if (name.getBytes(StandardCharsets.UTF_8).length > StaticUser.MAX_NAME_BYTES) {
             throw new IllegalArgumentException("too long");
         }
         return new StaticUser(name, text.substring(colon + 1));
@@ -149,20 +149,20 @@ public final class TurnOptions {
     private static List<StaticUser> users(Options options) throws ConfigurationException {
         List<StaticUser> users = options.list(TURN + "users", USERS, TurnOptions::user);
         if (users.stream().map(StaticUser::name).distinct().count() < users.size()) {
-            throw options.wrong(TURN + "users", USERS);
+            throw options.invalid(TURN + "users", USERS);
         }
         return users;
     }
 
     private static List<SharedKey> keys(Options options) throws ConfigurationException {
         List<String> texts = options.list(TURN + "keys", KEYS, text -> {
-            if (text.length() < SharedKey.LEAST) {
+            if (text.length() < SharedKey.MIN_SECRET_LENGTH) {
                 throw new IllegalArgumentException("too short");
             }
             return text;
         });
-        if (texts.size() > CredentialBook.MOST_KEYS || Set.copyOf(texts).size() < texts.size()) {
-            throw options.wrong(TURN + "keys", KEYS);
+        if (texts.size() > CredentialSnapshot.MAX_KEYS || Set.copyOf(texts).size() < texts.size()) {
+            throw options.invalid(TURN + "keys", KEYS);
         }
         List<SharedKey> keys = new ArrayList<>();
         for (String text : texts) {

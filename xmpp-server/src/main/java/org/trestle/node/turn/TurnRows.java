@@ -16,7 +16,7 @@ import org.trestle.node.turn.TurnConfig.PortRange;
 import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
-import org.trestle.turn.journal.Printable;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /** Encodes and decodes the values of the TURN tables. Rows in a newer format are skipped. */
 final class TurnRows {
@@ -33,7 +33,7 @@ final class TurnRows {
         return FORMAT.write(out -> {
             out.writeInt(key.epoch());
             out.writeUTF(key.secret());
-            out.writeLong(key.made().getEpochSecond());
+            out.writeLong(key.created().getEpochSecond());
             Instant retired = key.retired();
             out.writeLong(retired == null ? -1 : retired.getEpochSecond());
         });
@@ -78,12 +78,12 @@ final class TurnRows {
         return number == null ? 0 : number;
     }
 
-    static byte[] encode(RelayAddress relay) {
+    static byte[] encode(RelayAnnouncement relay) {
         return FORMAT.write(out -> {
             out.writeUTF(relay.host());
             out.writeInt(relay.port());
             out.writeInt(relay.tlsPort());
-            out.writeBoolean(relay.taking());
+            out.writeBoolean(relay.accepting());
             out.writeInt(relay.load());
             out.writeInt(relay.sharedPort());
             out.writeInt(relay.relayPorts().first());
@@ -93,7 +93,7 @@ final class TurnRows {
         });
     }
 
-    static @Nullable RelayAddress relay(Row row) {
+    static @Nullable RelayAnnouncement relay(Row row) {
         return decode(row, in -> {
             String host = in.readUTF();
             int port = in.readInt();
@@ -106,7 +106,7 @@ final class TurnRows {
             // Older nodes do not write this field.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
             NodeId node = new NodeId(row.key());
-            return new RelayAddress(node, host, port, tlsPort, sharedPort, taking, ports, name, tlsHost, load);
+            return new RelayAnnouncement(node, host, port, tlsPort, sharedPort, taking, ports, name, tlsHost, load);
         });
     }
 
@@ -128,7 +128,7 @@ final class TurnRows {
         } catch (UnreadableException unreadable) {
             log.warn(
                     "{}{}",
-                    unreadable.about("the relay's row " + Printable.of(row.key())),
+                    unreadable.about("the relay's row " + TerminalEscaper.of(row.key())),
                     unreadable.isNewer() ? "" : "; set it again with \"turn\"");
             return null;
         }

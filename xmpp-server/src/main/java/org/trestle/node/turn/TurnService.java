@@ -17,35 +17,35 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.pki.Concern;
-import org.trestle.node.pki.FileArea;
+import org.trestle.node.pki.CertificateProblem;
+import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.NodeChanges;
 import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.net.NetCounters;
 import org.trestle.turn.net.RelayServer;
-import org.trestle.turn.probe.ProbeTarget.Way;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.Transport;
 
-/** This node's TURN relay as the rest of the node sees it. {@link TurnSwitch} performs the changes. */
+/** This node's TURN relay as the rest of the node sees it. {@link RelayLifecycle} performs the changes. */
 public final class TurnService implements TurnControl {
     private static final Logger log = LoggerFactory.getLogger(TurnService.class);
 
     /** The default realm, used until the cluster has one. */
     public static final String REALM = "trestle";
 
-    private final Parts parts;
+    private final Dependencies parts;
     private final TurnConfig config;
-    private final RelayJournal journal = new RelayJournal(System::currentTimeMillis);
+    private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
     private final TurnIdentity identity;
-    private final TurnStart starts;
-    private final TurnSwitch relay;
-    private final RelayName found;
+    private final RelayLauncher starts;
+    private final RelayLifecycle relay;
+    private final RelayNameFinder found;
     private final Subscription realms;
 
     /**
@@ -54,26 +54,26 @@ public final class TurnService implements TurnControl {
      * @param config the relay's options
      * @param fallback the node's identity, which TLS uses if the relay has none of its own
      */
-    public record Parts(
+    public record Dependencies(
             NodeConfig node,
             TurnConfig config,
             Cluster cluster,
             TurnTables tables,
             ClusterRelays relays,
-            FileArea files,
+            PkiDirectory files,
             Supplier<ServerIdentity> fallback,
-            NodeChanges changes,
-            RelayName.Resolver names,
+            NodeStateManager changes,
+            RelayNameFinder.Resolver names,
             Timers timers) {}
 
-    public TurnService(Parts parts) throws PkiException {
+    public TurnService(Dependencies parts) throws PkiException {
         this.parts = parts;
         this.config = parts.config();
-        TurnState state = parts.changes().now().turn();
+        TurnState state = parts.changes().current().turn();
         this.identity = new TurnIdentity(parts, state);
-        this.starts = new TurnStart(parts, identity, journal);
-        this.relay = new TurnSwitch(parts, starts, identity, this::realm, state);
-        this.found = new RelayName(identity::names, this::planNow, parts.names(), parts.timers());
+        this.starts = new RelayLauncher(parts, identity, journal);
+        this.relay = new RelayLifecycle(parts, starts, identity, this::realm, state);
+        this.found = new RelayNameFinder(identity::names, this::planNow, parts.names(), parts.timers());
         this.realms = parts.tables().watchRealm(() -> relay.later(relay::refresh));
     }
 
@@ -85,8 +85,8 @@ public final class TurnService implements TurnControl {
     }
 
     private ClusterRelays.Names names() {
-        String told = tlsName();
-        return new ClusterRelays.Names(told.isEmpty() ? identity.name() : told, told);
+        String advertised = tlsName();
+        return new ClusterRelays.Names(advertised.isEmpty() ? identity.name() : advertised, advertised);
     }
 
     /**
@@ -106,26 +106,26 @@ public final class TurnService implements TurnControl {
 
     @Override
     public TurnState state() {
-        return parts.changes().now().turn();
+        return parts.changes().current().turn();
     }
 
     @Override
     public void change(TurnState after) throws ConsoleException {
-        parts.changes().inTurn(() -> {
+        parts.changes().runAndWait(() -> {
             if (!after.equals(state())) {
-                parts.changes().keep(parts.changes().now().withTurn(after), () -> {
+                parts.changes().saveAndApply(parts.changes().current().withTurn(after), () -> {
                     relay.change(after);
-                    found.look();
-                    tell();
+                    found.refresh();
+                    announce();
                 });
             }
         });
     }
 
     /** Waits a bounded time until the other nodes can read the change. After a timeout, it is announced later. */
-    private void tell() {
+    private void announce() {
         try {
-            TurnStart.await(parts.relays().changed());
+            RelayLauncher.await(parts.relays().changed());
         } catch (ConsoleException late) {
             log.debug("announcing the relay to the cluster failed; will retry: {}", late.getMessage());
         }
@@ -134,16 +134,16 @@ public final class TurnService implements TurnControl {
     /** Applies a change of the node's certificates or the cluster's realm. */
     public void refresh() {
         relay.refresh();
-        found.look();
+        found.refresh();
     }
 
     /** Reloads the relay's certificate if its files have been renewed. The caller must hold the node's change lock. */
     public void renew() {
-        NodeState.Certificate newer = identity.follow(state());
-        parts.changes().unattended("relay-certificate-renewal", () -> {
+        NodeState.Certificate newer = identity.installRenewed(state());
+        parts.changes().runMonitored("relay-certificate-renewal", () -> {
             if (newer != null) {
                 TurnState after = state().withCertificate(newer);
-                parts.changes().keep(parts.changes().now().withTurn(after), () -> relay.change(after));
+                parts.changes().saveAndApply(parts.changes().current().withTurn(after), () -> relay.change(after));
             }
         });
     }
@@ -153,7 +153,7 @@ public final class TurnService implements TurnControl {
         relay.finish();
         realms.close();
         found.close();
-        relay.noMore();
+        relay.shutdownExecutor();
         parts.relays().close();
         relay.close();
         parts.tables().close();
@@ -167,21 +167,21 @@ public final class TurnService implements TurnControl {
     @Override
     public void drain(Duration deadline) throws ConsoleException {
         relay.drain(deadline);
-        tell();
+        announce();
     }
 
     @Override
-    public void turnAway(boolean on) {
-        relay.draining().turnAway(on);
-        tell();
+    public void setRedirecting(boolean on) {
+        relay.draining().setRedirecting(on);
+        announce();
     }
 
     @Override
-    public List<Instant> calls() throws ConsoleException {
+    public List<Instant> allocationStartTimes() throws ConsoleException {
         NodeRelay running = relay.relay();
         return running == null
                 ? List.of()
-                : TurnStart.await(running.allocations()).stream()
+                : RelayLauncher.await(running.allocations()).stream()
                         .map(view -> Instant.ofEpochMilli(view.openedAtMillis()))
                         .sorted()
                         .toList();
@@ -190,13 +190,13 @@ public final class TurnService implements TurnControl {
     @Override
     public void resume() throws ConsoleException {
         relay.resume();
-        tell();
+        announce();
     }
 
     @Override
     public void restart() throws ConsoleException {
         relay.restart();
-        tell();
+        announce();
     }
 
     @Override
@@ -214,7 +214,7 @@ public final class TurnService implements TurnControl {
     }
 
     @Override
-    public RelayJournal journal() {
+    public RelayEventLogger journal() {
         return journal;
     }
 
@@ -226,17 +226,18 @@ public final class TurnService implements TurnControl {
     @Override
     public RelayUsage usage() throws ConsoleException {
         NodeRelay running = relay.relay();
-        return running == null ? RelayUsage.NONE : TurnStart.await(running.usage());
+        return running == null ? RelayUsage.NONE : RelayLauncher.await(running.usage());
     }
 
     @Override
-    public List<ClusterRelays.Known> relays() {
+    public List<ClusterRelays.KnownRelay> relays() {
         return parts.relays().all();
     }
 
     @Override
-    public List<RelayProbes.Probed> probe(String from, String to, List<Way> ways) throws ConsoleException {
-        return new RelayProbes(parts.relays(), parts.tables(), parts.timers()::now, new SecureRandom())
+    public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> ways)
+            throws ConsoleException {
+        return new ClusterRelayProber(parts.relays(), parts.tables(), parts.timers()::now, new SecureRandom())
                 .run(from, to, ways);
     }
 
@@ -246,16 +247,16 @@ public final class TurnService implements TurnControl {
     }
 
     @Override
-    public Relaying relaying() {
+    public RelayStatus status() {
         NodeRelay running = relay.relay();
         RelayPlan plan = running == null ? planOrNull() : running.plan();
         InetAddress relayed = plan == null ? null : plan.relayIpv4() == null ? plan.relayIpv6() : plan.relayIpv4();
         InetAddress outer = plan == null ? null : plan.publicAddress();
         ServerIdentity shown = identity.now();
-        return new Relaying(
+        return new RelayStatus(
                 running != null,
-                words(running),
-                plan == null ? List.of() : plan.words(),
+                statusMessage(running),
+                plan == null ? List.of() : plan.listenSpecs(),
                 relayed == null ? null : relayed.getHostAddress(),
                 outer == null ? null : outer.getHostAddress(),
                 config.port(),
@@ -272,8 +273,8 @@ public final class TurnService implements TurnControl {
     }
 
     /** Returns why the relay is not running although it is enabled, or null if it is running or disabled. */
-    public @Nullable String trouble() {
-        return relay.enabled() && relay.relay() == null ? words(null) : null;
+    public @Nullable String startFailure() {
+        return relay.enabled() && relay.relay() == null ? statusMessage(null) : null;
     }
 
     private @Nullable RelayPlan planOrNull() {
@@ -284,7 +285,7 @@ public final class TurnService implements TurnControl {
         }
     }
 
-    private String words(@Nullable NodeRelay running) {
+    private String statusMessage(@Nullable NodeRelay running) {
         if (running != null) {
             return relay.draining().isDraining()
                     ? "TURN server running, but it takes no new allocations: "
@@ -299,20 +300,20 @@ public final class TurnService implements TurnControl {
     }
 
     /** Takes over a connection that a shared port has accepted. Returns null if the relay is not running. */
-    public @Nullable CompletionStage<Void> adopt(Channel channel, RelayServer.Adopted whose) {
+    public @Nullable CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection info) {
         NodeRelay running = relay.relay();
-        return running == null ? null : running.adopt(channel, whose);
+        return running == null ? null : running.adopt(channel, info);
     }
 
     /** Returns the problems with the relay's certificate. Thread-safe. */
-    public List<Concern> concerns() {
-        List<Concern> found = new ArrayList<>(identity.concerns());
-        String told = tlsName();
-        if (relay.relay() != null && !told.isEmpty() && !identity.now().covers(told)) {
-            found.add(new Concern(
-                    Concern.Kind.NAME_MISSING,
-                    told,
-                    TurnNames.uncovered(identity.now().certificateFile(), told),
+    public List<CertificateProblem> certificateProblems() {
+        List<CertificateProblem> found = new ArrayList<>(identity.problems());
+        String advertised = tlsName();
+        if (relay.relay() != null && !advertised.isEmpty() && !identity.now().covers(advertised)) {
+            found.add(new CertificateProblem(
+                    CertificateProblem.Kind.NAME_MISSING,
+                    advertised,
+                    TlsNameAdvice.uncovered(identity.now().certificateFile(), advertised),
                     "\"turn certs <key> <crt>\" installs another one"));
         }
         return found;
@@ -324,9 +325,9 @@ public final class TurnService implements TurnControl {
     }
 
     /** Returns the address advertised to the relay's clients, or null if the relay is not running. */
-    public @Nullable InetAddress reached() {
+    public @Nullable InetAddress advertisedAddress() {
         NodeRelay running = relay.relay();
-        return running == null ? null : running.plan().reached();
+        return running == null ? null : running.plan().advertisedAddress();
     }
 
     /** Returns the relay counters for metrics, or an empty list if the relay is not running. */

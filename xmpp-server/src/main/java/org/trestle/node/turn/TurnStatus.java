@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
-import org.trestle.node.turn.TurnControl.Relaying;
-import org.trestle.turn.journal.Printable;
-import org.trestle.turn.journal.RelayJournal.KeyUse;
+import org.trestle.node.turn.TurnControl.RelayStatus;
+import org.trestle.turn.journal.RelayEventLogger.KeyUse;
 import org.trestle.turn.journal.RelayUsage;
+import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.relay.RelayCounters.Count;
 import org.trestle.turn.relay.Transport;
 
 /** The output of {@code turn status}. */
-record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusals, Map<String, KeyUse> keys) {
+record TurnStatus(RelayStatus relaying, RelayUsage usage, List<RefusalCount> refusals, Map<String, KeyUse> keys) {
     /** The maximum number of users in the text output. The JSON output contains all users. */
-    private static final int SHOWN = 20;
+    private static final int MAX_USERS_SHOWN = 20;
 
     private static final Fields<TurnStatus> NUMBERS = Fields.<TurnStatus>of()
-            .with("STATUS", "status", Schema.TEXT, now -> now.relaying().words())
+            .with("STATUS", "status", Schema.TEXT, now -> now.relaying().message())
             .with("Clients", "clients", Schema.NUMBER, now -> now.usage().clients())
             .with("Relays over UDP", "relaysUdp", Schema.NUMBER, now -> now.over(Transport.UDP, Transport.DTLS))
             .with("Relays over TCP", "relaysTcp", Schema.NUMBER, now -> now.over(Transport.TCP, Transport.TLS))
@@ -39,7 +39,7 @@ record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusa
                     "users", Schema.map(USER), now -> now.usage().users())
             .with("refused", Schema.map(Schema.NUMBER), TurnStatus::refused)
             .with("keys", Schema.map(Schema.NUMBER), TurnStatus::allocationsByKey)
-            .said(TurnStatus::text);
+            .withText(TurnStatus::text);
 
     private static Fields.Getter<TurnStatus, Number> of(Count count) {
         return now -> now.usage().count(count);
@@ -47,7 +47,7 @@ record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusa
 
     private Map<String, Long> refused() {
         Map<String, Long> counts = new LinkedHashMap<>();
-        refusals.forEach(refusal -> counts.put(refusal.word(), refusal.count()));
+        refusals.forEach(refusal -> counts.put(refusal.label(), refusal.count()));
         return counts;
     }
 
@@ -62,9 +62,9 @@ record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusa
         if (!usage.users().isEmpty()) {
             text.append("Users:\n");
             usage.users().entrySet().stream()
-                    .limit(SHOWN)
+                    .limit(MAX_USERS_SHOWN)
                     .forEach(user -> text.append("  ")
-                            .append(Printable.of(user.getKey()))
+                            .append(TerminalEscaper.of(user.getKey()))
                             .append("  ")
                             .append(user.getValue().allocations())
                             .append(" allocations, to peers ")
@@ -86,7 +86,7 @@ record TurnStatus(Relaying relaying, RelayUsage usage, List<RefusalCount> refusa
         if (!refusals.isEmpty()) {
             text.append("Refused and dropped since the relay started:\n");
             refusals.forEach(refusal -> text.append("  ")
-                    .append(refusal.word())
+                    .append(refusal.label())
                     .append("  ")
                     .append(refusal.count())
                     .append('\n'));

@@ -13,14 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.credentials.CredentialBook;
+import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.stun.LongTermKey;
@@ -34,7 +34,7 @@ public final class TurnTables implements AutoCloseable {
     public static final Duration LIFETIME = Duration.ofHours(12);
 
     /** The maximum number of static users. Every node keeps all of them in memory. */
-    public static final int MOST_USERS = 10_000;
+    public static final int MAX_USERS = 10_000;
 
     private static final String USERS = "turn-users";
     private static final String KEYS = "turn-keys";
@@ -43,7 +43,7 @@ public final class TurnTables implements AutoCloseable {
      * The table of the automatically generated key. Its name begins with a dot, so that a joining node may discard its
      * own copy.
      */
-    private static final String MADE_KEYS = ".turn-keys";
+    private static final String GENERATED_KEYS = ".turn-keys";
 
     private static final String RELAYS = ".turn-relays";
     private static final String SETTINGS = "turn-settings";
@@ -54,58 +54,58 @@ public final class TurnTables implements AutoCloseable {
     private static final String TIME_LIMITED = "time-limited";
 
     private static final int SECRET_BYTES = 30;
-    private static final String MEANWHILE =
+    private static final String CONFLICT_MESSAGE =
             "this was changed concurrently; check the result with \"turn credentials list\"";
 
     private final Tables tables;
     private final SecureRandom random;
-    private final Revocations revocations;
+    private final RevocationStore revocations;
     private final AtomicLong changes = new AtomicLong();
     private final List<Subscription> subscriptions;
-    private volatile Read read = new Read(-1, CredentialBook.EMPTY);
+    private volatile CachedSnapshot read = new CachedSnapshot(-1, CredentialSnapshot.EMPTY);
 
     /** A cached snapshot and the change count at which it was built. */
-    private record Read(long after, CredentialBook book) {}
+    private record CachedSnapshot(long after, CredentialSnapshot credentials) {}
 
     public TurnTables(Tables tables, SecureRandom random) {
         this.tables = tables;
         this.random = random;
-        this.revocations = new Revocations(tables);
-        this.subscriptions = List.of(USERS, KEYS, MADE_KEYS, Revocations.TABLE, SETTINGS).stream()
+        this.revocations = new RevocationStore(tables);
+        this.subscriptions = List.of(USERS, KEYS, GENERATED_KEYS, RevocationStore.TABLE, SETTINGS).stream()
                 .map(table -> tables.watch(table, (before, after) -> changes.incrementAndGet()))
                 .toList();
     }
 
     /** Returns the current credentials. The snapshot is rebuilt on the first call after a change. */
-    public CredentialBook book() {
+    public CredentialSnapshot credentials() {
         long now = changes.get();
-        Read last = read;
+        CachedSnapshot last = read;
         if (last.after() != now) {
-            last = new Read(now, load());
+            last = new CachedSnapshot(now, load());
             read = last;
         }
-        return last.book();
+        return last.credentials();
     }
 
-    private CredentialBook load() {
+    private CredentialSnapshot load() {
         Map<String, StaticUser> users = new HashMap<>();
         TurnRows.all(tables.rows(USERS), TurnRows::user).forEach(user -> users.put(user.name(), user));
         List<SharedKey> keys = new ArrayList<>(TurnRows.all(tables.rows(KEYS), TurnRows::key));
-        keys.addAll(TurnRows.all(tables.rows(MADE_KEYS), TurnRows::key));
-        return new CredentialBook(users, keys, revocations.all(), setting(TIME_LIMITED) == null);
+        keys.addAll(TurnRows.all(tables.rows(GENERATED_KEYS), TurnRows::key));
+        return new CredentialSnapshot(users, keys, revocations.all(), setting(TIME_LIMITED) == null);
     }
 
     /** Returns the table that contains the key of this epoch. */
     private String tableOf(int epoch) {
-        return tables.get(MADE_KEYS, TurnRows.key(epoch)) == null ? KEYS : MADE_KEYS;
+        return tables.get(GENERATED_KEYS, TurnRows.key(epoch)) == null ? KEYS : GENERATED_KEYS;
     }
 
     /** Adds a static user, or gives it another password. */
     public CompletionStage<Void> user(StaticUser user) {
-        if (tables.get(USERS, user.name()) == null && book().users().size() >= MOST_USERS) {
+        if (tables.get(USERS, user.name()) == null && credentials().users().size() >= MAX_USERS) {
             return failed(
-                    Obstacle.CONFLICT,
-                    "there are " + MOST_USERS + " users, which is the limit; use time-limited credentials");
+                    ErrorCategory.CONFLICT,
+                    "there are " + MAX_USERS + " users, which is the limit; use time-limited credentials");
         }
         return commit(Change.of().put(USERS, user.name(), TurnRows.encode(user)));
     }
@@ -114,19 +114,19 @@ public final class TurnTables implements AutoCloseable {
         String key = LongTermKey.opaque(name);
         Row row = tables.get(USERS, key);
         if (row == null) {
-            return failed(Obstacle.MISSING, "there is no such user; \"turn credentials list\" shows them");
+            return failed(ErrorCategory.MISSING, "there is no such user; \"turn credentials list\" shows them");
         }
         return commit(Change.of().delete(USERS, key, row.version()));
     }
 
     /** Creates the first key if there is none. Every running node calls this, which is safe. */
     public CompletionStage<Void> ensureKey(Instant now) {
-        if (!tables.rows(KEYS).isEmpty() || !tables.rows(MADE_KEYS).isEmpty()) {
+        if (!tables.rows(KEYS).isEmpty() || !tables.rows(GENERATED_KEYS).isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         SharedKey first = new SharedKey(1, secret(), now, null);
         return tables.commit(Change.of()
-                        .put(MADE_KEYS, TurnRows.key(1), TurnRows.encode(first), Change.ABSENT)
+                        .put(GENERATED_KEYS, TurnRows.key(1), TurnRows.encode(first), Change.ABSENT)
                         .build())
                 .thenApply(outcome -> null);
     }
@@ -137,14 +137,14 @@ public final class TurnTables implements AutoCloseable {
      * @param secret a secret shared with other programs, or null to generate one
      */
     public CompletionStage<SharedKey> rotate(@Nullable String secret, Instant now) {
-        List<SharedKey> keys = new ArrayList<>(book().keys());
+        List<SharedKey> keys = new ArrayList<>(credentials().keys());
         Change.Builder change = Change.of();
         int next = keys.isEmpty() ? 1 : keys.get(0).epoch() + 1;
-        if (keys.size() >= CredentialBook.MOST_KEYS) {
+        if (keys.size() >= CredentialSnapshot.MAX_KEYS) {
             SharedKey oldest = keys.get(keys.size() - 1);
             if (keys.stream().allMatch(SharedKey::valid)) {
                 return failed(
-                        Obstacle.CONFLICT,
+                        ErrorCategory.CONFLICT,
                         "there are " + keys.size() + " valid keys, which is the limit; retire the oldest first: "
                                 + "\"turn credentials retire " + oldest.epoch() + "\"");
             }
@@ -156,7 +156,7 @@ public final class TurnTables implements AutoCloseable {
         }
         if (secret != null && keys.stream().anyMatch(key -> key.secret().equals(secret))) {
             return failed(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     "this key is there already, and an older key cannot be reactivated: choose another; "
                             + "nothing was changed");
         }
@@ -169,7 +169,7 @@ public final class TurnTables implements AutoCloseable {
     /** Returns the key that issues new credentials if it has this secret, otherwise null. */
     @Nullable
     SharedKey inUse(String secret) {
-        return book().keys().stream()
+        return credentials().keys().stream()
                 .findFirst()
                 .filter(key -> key.valid() && key.secret().equals(secret))
                 .orElse(null);
@@ -182,39 +182,43 @@ public final class TurnTables implements AutoCloseable {
         SharedKey key = row == null ? null : TurnRows.key(row);
         if (row == null || key == null) {
             return failed(
-                    Obstacle.MISSING, "there is no key with epoch " + epoch + "; \"turn credentials list\" shows them");
+                    ErrorCategory.MISSING,
+                    "there is no key with epoch " + epoch + "; \"turn credentials list\" shows them");
         }
         if (!key.valid()) {
             return CompletableFuture.completedFuture(null);
         }
-        if (book().keys().stream().filter(SharedKey::valid).count() == 1) {
+        if (credentials().keys().stream().filter(SharedKey::valid).count() == 1) {
             return failed(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     "this is the only valid key, and clients would get no credentials; create another "
                             + "one first: \"turn credentials rotate\"");
         }
         Change.Builder change = Change.of().put(table, row.key(), TurnRows.encode(key.retired(now)), row.version());
         revocations.drop(
                 change,
-                book().keys().stream().filter(other -> other.epoch() != epoch).toList(),
+                credentials().keys().stream()
+                        .filter(other -> other.epoch() != epoch)
+                        .toList(),
                 "");
         return commit(change);
     }
 
     /**
      * Invalidates all credentials issued for {@code name} so far, by this cluster or any other holder of a key,
-     * regardless of their expiry. Also deletes obsolete revocations. Credentials that {@link CredentialBook#issue}
+     * regardless of their expiry. Also deletes obsolete revocations. Credentials that {@link CredentialSnapshot#issue}
      * issues afterwards are valid.
      */
     public CompletionStage<Void> revoke(String name) {
-        List<SharedKey> keys = book().keys();
+        List<SharedKey> keys = credentials().keys();
         if (keys.isEmpty()) {
-            return failed(Obstacle.CONFLICT, "there is no key yet, so there are no time-limited credentials to revoke");
+            return failed(
+                    ErrorCategory.CONFLICT, "there is no key yet, so there are no time-limited credentials to revoke");
         }
         if (revocations.full(name)) {
             return failed(
-                    Obstacle.CONFLICT,
-                    "there are " + Revocations.MOST
+                    ErrorCategory.CONFLICT,
+                    "there are " + RevocationStore.MAX_REVOCATIONS
                             + " revoked names, which is the limit; create a new key and retire the others: \"turn "
                             + "credentials rotate\", \"turn credentials retire\"");
         }
@@ -245,7 +249,7 @@ public final class TurnTables implements AutoCloseable {
 
     /** Enables or disables time-limited credentials. They are enabled by default. */
     public CompletionStage<Void> timeLimited(boolean on) {
-        if (on == book().timeLimited()) {
+        if (on == credentials().timeLimited()) {
             return CompletableFuture.completedFuture(null);
         }
         return commit(
@@ -253,19 +257,19 @@ public final class TurnTables implements AutoCloseable {
     }
 
     /** Returns the announced relays, ordered by node. Their nodes may be down. */
-    public List<RelayAddress> relays() {
+    public List<RelayAnnouncement> relays() {
         return TurnRows.all(tables.rows(RELAYS), TurnRows::relay);
     }
 
     /** Calls {@code changed} after each change of a relay, a key or a setting, on the thread that applies the log. */
     Subscription onChange(Runnable changed) {
-        List<Subscription> all = List.of(RELAYS, KEYS, MADE_KEYS, SETTINGS).stream()
+        List<Subscription> all = List.of(RELAYS, KEYS, GENERATED_KEYS, SETTINGS).stream()
                 .map(table -> tables.watch(table, (before, after) -> changed.run()))
                 .toList();
         return () -> all.forEach(Subscription::close);
     }
 
-    public CompletionStage<Void> announce(RelayAddress relay) {
+    public CompletionStage<Void> announce(RelayAnnouncement relay) {
         return commit(Change.of().put(RELAYS, relay.node().value(), TurnRows.encode(relay)));
     }
 
@@ -288,8 +292,9 @@ public final class TurnTables implements AutoCloseable {
 
     private CompletionStage<Void> commit(Change.Builder change) {
         return tables.commit(change.build())
-                .thenCompose(outcome ->
-                        outcome.applied() ? CompletableFuture.completedFuture(null) : failed(Obstacle.BUSY, MEANWHILE));
+                .thenCompose(outcome -> outcome.applied()
+                        ? CompletableFuture.completedFuture(null)
+                        : failed(ErrorCategory.BUSY, CONFLICT_MESSAGE));
     }
 
     private @Nullable String setting(String key) {
@@ -307,8 +312,8 @@ public final class TurnTables implements AutoCloseable {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static <T> CompletionStage<T> failed(Obstacle obstacle, String message) {
-        return CompletableFuture.failedFuture(new ConsoleException(obstacle, message));
+    private static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
+        return CompletableFuture.failedFuture(new ConsoleException(category, message));
     }
 
     @Override

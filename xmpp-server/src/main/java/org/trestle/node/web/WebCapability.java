@@ -2,7 +2,7 @@ package org.trestle.node.web;
 
 import java.util.List;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.shell.ConsoleException;
 
 /** Starts and stops the node's HTTPS server. */
@@ -19,12 +19,12 @@ public final class WebCapability implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return List.of();
     }
 
     @Override
-    public void begin() throws ConsoleException {
+    public void start() throws ConsoleException {
         web.open();
     }
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The {@code trestle.web} options.
@@ -14,7 +14,8 @@ import org.trestle.turn.policy.Network;
  * @param openRelayCheck whether the relay check is available without a login
  * @param origins the origins of web pages that may connect to XMPP
  */
-public record WebConfig(List<Network> proxies, List<Network> monitors, boolean openRelayCheck, List<String> origins) {
+public record WebConfig(
+        List<IpNetwork> proxies, List<IpNetwork> monitors, boolean openRelayCheck, List<String> origins) {
     private static final String ORIGINS =
             "a list of origins, such as [\"https://meet.example.com\"], or [\"*\"] for all origins";
     private static final Pattern ORIGIN = Pattern.compile("\\*|https?://([\\w.-]+|\\[[0-9a-fA-F:.]+])(:\\d{1,5})?");
@@ -28,8 +29,8 @@ public record WebConfig(List<Network> proxies, List<Network> monitors, boolean o
 
     public static WebConfig read(Options options) throws ConfigurationException {
         return new WebConfig(
-                options.list("trestle.web.proxies", NETWORKS, Network::of),
-                options.list("trestle.web.monitors", NETWORKS, Network::of),
+                options.list("trestle.web.proxies", NETWORKS, IpNetwork::of),
+                options.list("trestle.web.monitors", NETWORKS, IpNetwork::of),
                 options.flag("trestle.web.open-relay-check"),
                 options.list("trestle.web.origins", ORIGINS, WebConfig::origin));
     }

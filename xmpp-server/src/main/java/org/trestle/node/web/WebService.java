@@ -29,21 +29,21 @@ import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.console.Verb;
-import org.trestle.node.ports.Listening;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
 import org.trestle.node.web.api.CommandRoute;
-import org.trestle.node.web.api.DescriptionRoute;
-import org.trestle.node.web.api.Desk;
+import org.trestle.node.web.api.OpenApiRoute;
+import org.trestle.node.web.api.WebCommandExecutor;
+import org.trestle.node.web.join.FailoverHosts;
 import org.trestle.node.web.join.JoinRoute;
-import org.trestle.node.web.join.OtherNodes;
-import org.trestle.node.web.login.Administrators;
+import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.login.LoginRoute;
-import org.trestle.node.web.older.OlderRoute;
 import org.trestle.node.web.pages.PageFiles;
-import org.trestle.node.web.pages.Pages;
-import org.trestle.node.web.pages.RelayAccess;
+import org.trestle.node.web.pages.PageRoute;
+import org.trestle.node.web.pages.RelayCheckRoute;
+import org.trestle.node.web.v1.ApiV1Route;
 import org.trestle.node.xmpp.XmppConfig;
 import org.trestle.node.xmpp.XmppService;
 
@@ -55,7 +55,7 @@ public final class WebService {
     private final WebConfig web;
     private final EventLoopGroup loops;
     private final BufferBudgets buffers;
-    private final Desk desk;
+    private final WebCommandExecutor commandExecutor;
     private final HandshakeGate gate;
     private final HttpServer server;
     private final HttpServer plain;
@@ -65,9 +65,9 @@ public final class WebService {
      * The dependencies of the server.
      *
      * @param serving whether the node has a quorum
-     * @param taking whether the node accepts new clients; false while it is draining
+     * @param accepting whether the node accepts new clients; false while it is draining
      * @param commands the console commands
-     * @param older the dependencies of the {@code /api/v1} API
+     * @param apiV1 the dependencies of the {@code /api/v1} API
      * @param join admits guests to calls
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
@@ -80,16 +80,16 @@ public final class WebService {
             ServerKeys keys,
             PrometheusMeterRegistry metrics,
             BooleanSupplier serving,
-            BooleanSupplier taking,
+            BooleanSupplier accepting,
             BooleanSupplier clustered,
             XmppService xmpp,
             XmppConfig.Limits limits,
-            Administrators administrators,
-            List<Verb<?>> commands,
-            OlderRoute.Parts older,
+            AdminAuthenticator administrators,
+            List<ConsoleCommand<?>> commands,
+            ApiV1Route.Parts apiV1,
             ClusterRelays relays,
             JoinRoute join,
-            OtherNodes others,
+            FailoverHosts others,
             HttpRoute challenges,
             PageFiles pages,
             HandshakeGate gate) {}
@@ -100,41 +100,44 @@ public final class WebService {
         this.loops = parts.loops();
         this.buffers = parts.buffers();
         this.gate = parts.gate();
-        this.desk = new Desk(config.console());
+        this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(
-                new HttpServer.Settings(routes(parts, desk), tls(parts), this::isProxy, HttpLimits.DEFAULT));
+                new HttpServer.Settings(routes(parts, commandExecutor), tls(parts), this::isProxy, HttpLimits.DEFAULT));
         NodeConfig.Listen listen = config.listen();
         this.plain = new HttpServer(new HttpServer.Settings(
-                List.of(parts.challenges(), new PlainRoute(listen.shared() == 0 ? listen.web() : listen.shared())),
+                List.of(
+                        parts.challenges(),
+                        new HttpsRedirectRoute(listen.shared() == 0 ? listen.web() : listen.shared())),
                 server::tls,
                 this::isProxy,
                 HttpLimits.DEFAULT));
-        meter(parts.metrics());
+        registerMetrics(parts.metrics());
     }
 
     /** Returns all routes. The first route that matches a path handles the request. */
-    private static List<HttpRoute> routes(Parts parts, Desk desk) {
+    private static List<HttpRoute> routes(Parts parts, WebCommandExecutor commandExecutor) {
         WebConfig web = parts.web();
         XmppConfig.Limits limits = parts.limits();
         return List.of(
-                new CrossOrigin(new HostMetaDocuments(), web.origins()),
+                new CrossOrigin(new HostMetaRoute(), web.origins()),
                 new CrossOrigin(
-                        new XmppWebSocket(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
+                        new XmppWebSocketRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()),
+                        web.origins()),
                 new CrossOrigin(
-                        new XmppBosh(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
+                        new BoshRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
                 parts.challenges(),
-                new Health(parts.serving(), parts.taking(), parts.clustered()),
+                new HealthRoute(parts.serving(), parts.accepting(), parts.clustered()),
                 new LoginRoute(parts.administrators()),
                 parts.join(),
-                new DescriptionRoute(parts.commands()),
-                new CommandRoute(parts.commands(), parts.administrators(), desk),
-                new OlderRoute(parts.older(), parts.administrators(), desk),
-                new Metrics(
+                new OpenApiRoute(parts.commands()),
+                new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
+                new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
+                new MetricsRoute(
                         parts.metrics(),
                         client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
                         parts.administrators()),
-                new RelayAccess(parts.relays(), parts.administrators(), web.openRelayCheck()),
-                new Pages(parts.pages(), parts.commands(), parts.others()));
+                new RelayCheckRoute(parts.relays(), parts.administrators(), web.openRelayCheck()),
+                new PageRoute(parts.pages(), parts.commands(), parts.others()));
     }
 
     private static Supplier<SslContext> tls(Parts parts) throws ConsoleException {
@@ -154,7 +157,7 @@ public final class WebService {
         return web.proxies().stream().anyMatch(network -> network.contains(address));
     }
 
-    private void meter(PrometheusMeterRegistry registry) {
+    private void registerMetrics(PrometheusMeterRegistry registry) {
         Gauge.builder("web.connections", server, HttpServer::connections).register(registry);
         Gauge.builder("web.unanswered", server, HttpServer::unanswered).register(registry);
         Gauge.builder("web.contents", server, HttpServer::contents)
@@ -179,7 +182,7 @@ public final class WebService {
         open(plain, config.listen().http(), "HTTP", "trestle.listen.http");
     }
 
-    private void open(HttpServer served, int port, String what, String option) throws ConsoleException {
+    private void open(HttpServer served, int port, String protocol, String option) throws ConsoleException {
         if (port == 0) {
             return;
         }
@@ -190,15 +193,18 @@ public final class WebService {
                 SharedLimits.DEFAULT.withGate(gate),
                 buffers);
         for (InetAddress address :
-                Listening.of(List.of(config.listen().address())).addresses()) {
+                ListenAddresses.of(List.of(config.listen().address())).addresses()) {
             try {
                 ports.add(SharedPort.open(loops, new InetSocketAddress(address, port), settings)
                         .toCompletableFuture()
                         .join());
-                log.info("listening for {} on {} port {}", what, address.getHostAddress(), port);
-            } catch (CompletionException taken) {
-                Throwable why = taken.getCause();
-                log.warn("{} is not available on this node: {}", what, why == null ? taken : why.getMessage());
+                log.info("listening for {} on {} port {}", protocol, address.getHostAddress(), port);
+            } catch (CompletionException bindFailure) {
+                Throwable cause = bindFailure.getCause();
+                log.warn(
+                        "{} is not available on this node: {}",
+                        protocol,
+                        cause == null ? bindFailure : cause.getMessage());
             }
         }
     }
@@ -207,6 +213,6 @@ public final class WebService {
         ports.forEach(SharedPort::close);
         server.close();
         plain.close();
-        desk.close();
+        commandExecutor.close();
     }
 }

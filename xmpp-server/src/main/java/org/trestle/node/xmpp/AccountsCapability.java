@@ -8,7 +8,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Verb;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.settings.SharedSettings;
 
 /** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
@@ -34,13 +34,13 @@ public final class AccountsCapability implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
-        List<Verb<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings).verbs());
-        verbs.addAll(new ContactCommands(cluster, accounts).verbs());
+    public List<ConsoleCommand<?>> commands() {
+        List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings).verbs());
+        verbs.addAll(new RosterImportCommands(cluster, accounts).verbs());
         verbs.addAll(new AdminCommands(cluster, accounts).verbs());
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
         verbs.addAll(new AnonymousCommands(cluster, settings).verbs());
-        verbs.addAll(new RoomCommands(cluster, callBridges, settings).verbs());
+        verbs.addAll(new MucServiceCommands(cluster, callBridges, settings).verbs());
         verbs.addAll(new RoomAdminCommands(cluster).verbs());
         verbs.addAll(new ServiceCommands(cluster, settings).verbs());
         return verbs;
@@ -48,11 +48,11 @@ public final class AccountsCapability implements Capability {
 
     public static List<CommandDefinition<?, ?>> definitions() {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(UserCommands.definitions());
-        definitions.addAll(ContactCommands.definitions());
+        definitions.addAll(RosterImportCommands.definitions());
         definitions.addAll(AdminCommands.definitions());
         definitions.addAll(OperatorCommands.definitions());
         definitions.addAll(AnonymousCommands.definitions());
-        definitions.addAll(RoomCommands.definitions());
+        definitions.addAll(MucServiceCommands.definitions());
         definitions.addAll(RoomAdminCommands.definitions());
         definitions.addAll(ServiceCommands.definitions());
         return definitions;

@@ -6,12 +6,12 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code xmpp admin} commands. Administrators can manage other users from an XMPP client (XEP-0133). */
@@ -27,7 +27,7 @@ public final class AdminCommands {
         this.accounts = accounts;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -43,21 +43,22 @@ public final class AdminCommands {
                         "<jid>",
                         "revokes a user's administrator rights; keeps the account",
                         AdminCommands::del),
-                CommandDefinition.look("xmpp admin list", "", "lists the administrators", ADMINS, AdminCommands::list));
+                CommandDefinition.readOnly(
+                        "xmpp admin list", "", "lists the administrators", ADMINS, AdminCommands::list));
     }
 
-    private Done add(Request request) throws ConsoleException {
-        Await.everywhere(cluster, accounts.admin(request.argument(0), true));
-        return Done.of("user " + request.argument(0) + " is an administrator");
+    private Confirmation add(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, accounts.admin(request.argument(0), true));
+        return Confirmation.of("user " + request.argument(0) + " is an administrator");
     }
 
-    private Done del(Request request) throws ConsoleException {
-        Await.everywhere(cluster, accounts.admin(request.argument(0), false));
-        return Done.of("user " + request.argument(0) + " is no longer an administrator");
+    private Confirmation del(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, accounts.admin(request.argument(0), false));
+        return Confirmation.of("user " + request.argument(0) + " is no longer an administrator");
     }
 
     private List<String> list(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return accounts.list().stream().filter(Account::admin).map(Account::jid).toList();
     }
 }

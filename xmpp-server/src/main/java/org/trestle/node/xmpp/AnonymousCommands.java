@@ -4,12 +4,12 @@ import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -29,7 +29,7 @@ public final class AnonymousCommands {
         this.settings = settings;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -45,7 +45,7 @@ public final class AnonymousCommands {
                         "<domain>",
                         "disables anonymous login for a domain; existing sessions stay connected",
                         AnonymousCommands::disable),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp anonymous list",
                         "",
                         "lists the domains that allow anonymous login",
@@ -53,27 +53,27 @@ public final class AnonymousCommands {
                         AnonymousCommands::list));
     }
 
-    private Done enable(Request request) throws ConsoleException {
+    private Confirmation enable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (!settings.domainNames().contains(domain)) {
             throw new ConsoleException("the domain " + domain + " is not served; add it with \"xmpp multi_domain add "
                     + domain + "\" first");
         }
-        Await.everywhere(cluster, settings.anonymous(domain, true));
-        return Done.of("anonymous login is enabled for " + domain + "; anyone can log in without an account");
+        Await.appliedEverywhere(cluster, settings.anonymous(domain, true));
+        return Confirmation.of("anonymous login is enabled for " + domain + "; anyone can log in without an account");
     }
 
-    private Done disable(Request request) throws ConsoleException {
+    private Confirmation disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
         if (!settings.anonymous(domain)) {
-            return Done.of("anonymous login is already disabled for " + domain + "; nothing was changed");
+            return Confirmation.of("anonymous login is already disabled for " + domain + "; nothing was changed");
         }
-        Await.everywhere(cluster, settings.anonymous(domain, false));
-        return Done.of("anonymous login is disabled for " + domain + "; existing sessions stay connected");
+        Await.appliedEverywhere(cluster, settings.anonymous(domain, false));
+        return Confirmation.of("anonymous login is disabled for " + domain + "; existing sessions stay connected");
     }
 
     private List<String> list(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return settings.domainNames().stream().filter(settings::anonymous).toList();
     }
 }

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
@@ -17,13 +17,13 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -34,7 +34,7 @@ public final class CallBridgeCommands implements Capability {
     private static final String SECRET_FILE = "--secret-file";
 
     /** A call bridge for display. The secret and the fingerprint are null unless they were requested. */
-    private record Shown(
+    private record CallBridgeView(
             String name,
             @Nullable String domain,
             @Nullable String secret,
@@ -42,19 +42,19 @@ public final class CallBridgeCommands implements Capability {
             boolean granted,
             List<String> nodes) {}
 
-    private static final Fields<Shown> FIELDS = Fields.<Shown>of()
-            .with("Callbridge", "callbridge", Schema.TEXT, Shown::name)
-            .with("Domain", "domain", Schema.TEXT, Shown::domain)
-            .optional("Secret", "secret", Schema.TEXT, Shown::secret)
-            .optional("Fingerprint", "fingerprint", Schema.TEXT, Shown::fingerprint)
-            .optional("Manages users", "managesUsers", Schema.FLAG, shown -> shown.granted() ? true : null)
+    private static final Fields<CallBridgeView> FIELDS = Fields.<CallBridgeView>of()
+            .with("Callbridge", "callbridge", Schema.TEXT, CallBridgeView::name)
+            .with("Domain", "domain", Schema.TEXT, CallBridgeView::domain)
+            .optional("Secret", "secret", Schema.TEXT, CallBridgeView::secret)
+            .optional("Fingerprint", "fingerprint", Schema.TEXT, CallBridgeView::fingerprint)
+            .optional("Manages users", "managesUsers", Schema.FLAG, view -> view.granted() ? true : null)
             .optional(
                     "Connected to",
                     "connectedTo",
                     Schema.list(Schema.TEXT),
-                    shown -> shown.nodes().isEmpty() ? null : shown.nodes());
+                    view -> view.nodes().isEmpty() ? null : view.nodes());
 
-    private static final Fields<List<Shown>> LIST =
+    private static final Fields<List<CallBridgeView>> LIST =
             Fields.blocks("callbridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
 
     private final Cluster cluster;
@@ -73,7 +73,7 @@ public final class CallBridgeCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -105,7 +105,7 @@ public final class CallBridgeCommands implements Capability {
                         "<name>",
                         "revokes a call bridge's permission to manage users",
                         CallBridgeCommands::withdraw),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp callbridge list",
                         "[--show-secrets]",
                         "lists the call bridges with fingerprints of their secrets",
@@ -113,13 +113,13 @@ public final class CallBridgeCommands implements Capability {
                         CallBridgeCommands::list));
     }
 
-    private Shown add(Request request) throws ConsoleException {
-        notADomain(request.argument(0));
-        CallBridge bridge = Await.everywhere(cluster, callBridges.add(request.argument(0)));
-        return shown(bridge, true, false);
+    private CallBridgeView add(Request request) throws ConsoleException {
+        checkAddressIsFree(request.argument(0));
+        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
+        return view(bridge, true, false);
     }
 
-    private Done addSecret(Request request) throws ConsoleException, IOException {
+    private Confirmation addSecret(Request request) throws ConsoleException, IOException {
         String text = request.secret(SECRET_FILE, "callbridge secret", false);
         Secret secret;
         try {
@@ -127,13 +127,14 @@ public final class CallBridgeCommands implements Capability {
         } catch (IllegalArgumentException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
-        notADomain(request.argument(0));
-        CallBridge bridge = Await.everywhere(cluster, callBridges.addSecret(request.argument(0), secret));
-        return Done.of("callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
+        checkAddressIsFree(request.argument(0));
+        CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret));
+        return Confirmation.of(
+                "callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
     }
 
     /** Rejects a call bridge name whose address would collide with a served domain or a MUC service. */
-    private void notADomain(String name) throws ConsoleException {
+    private void checkAddressIsFree(String name) throws ConsoleException {
         List<String> domains =
                 settings.domains().stream().map(HostedDomain::name).toList();
         Set<String> rooms = RoomServices.all(cluster.tables(), domains);
@@ -141,43 +142,43 @@ public final class CallBridgeCommands implements Capability {
             String address = name.toLowerCase(Locale.ROOT) + "." + domain;
             if (domains.contains(address)) {
                 throw new ConsoleException(
-                        Obstacle.CONFLICT,
+                        ErrorCategory.CONFLICT,
                         address + " is a domain of this server; choose another name, or run \"xmpp multi_domain del "
                                 + address + "\" first");
             }
             if (rooms.contains(address)) {
                 throw new ConsoleException(
-                        Obstacle.CONFLICT,
+                        ErrorCategory.CONFLICT,
                         address + " is the domain of a MUC service; choose another name, or run \"xmpp muc del "
                                 + address + "\" first");
             }
         }
     }
 
-    private Done del(Request request) throws ConsoleException {
-        Await.everywhere(cluster, callBridges.del(request.argument(0)));
-        return Done.of("callbridge " + request.argument(0) + " deleted");
+    private Confirmation del(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.del(request.argument(0)));
+        return Confirmation.of("callbridge " + request.argument(0) + " deleted");
     }
 
-    private Done grant(Request request) throws ConsoleException {
-        Await.everywhere(cluster, callBridges.grant(request.argument(0), true));
-        return Done.of("callbridge " + request.argument(0) + " may manage users (XEP-0133)");
+    private Confirmation grant(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), true));
+        return Confirmation.of("callbridge " + request.argument(0) + " may manage users (XEP-0133)");
     }
 
-    private Done withdraw(Request request) throws ConsoleException {
-        Await.everywhere(cluster, callBridges.grant(request.argument(0), false));
-        return Done.of("callbridge " + request.argument(0) + " may no longer manage users");
+    private Confirmation withdraw(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, callBridges.grant(request.argument(0), false));
+        return Confirmation.of("callbridge " + request.argument(0) + " may no longer manage users");
     }
 
-    private List<Shown> list(Request request) {
-        Freshness.await(cluster, request);
+    private List<CallBridgeView> list(Request request) {
+        ReadBarrier.await(cluster, request);
         return callBridges.list().stream()
-                .map(bridge -> shown(bridge, request.has(Usage.SHOW_SECRETS), true))
+                .map(bridge -> view(bridge, request.has(Usage.SHOW_SECRETS), true))
                 .toList();
     }
 
-    private Shown shown(CallBridge bridge, boolean secret, boolean fingerprint) {
-        return new Shown(
+    private CallBridgeView view(CallBridge bridge, boolean secret, boolean fingerprint) {
+        return new CallBridgeView(
                 bridge.name(),
                 settings.domain(),
                 secret ? bridge.secret().reveal() : null,

@@ -3,7 +3,7 @@ package org.trestle.node.xmpp;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
@@ -11,13 +11,13 @@ import org.trestle.node.config.DomainName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
-import org.trestle.node.pki.Identities;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
 import org.trestle.node.settings.SharedSettings;
@@ -43,14 +43,14 @@ public final class DomainCommands implements Capability {
     private final Cluster cluster;
     private final CallBridges callBridges;
     private final SharedSettings settings;
-    private final Identities identities;
+    private final IdentityLoader identities;
     private final XmppControl xmpp;
 
     public DomainCommands(
             Cluster cluster,
             CallBridges callBridges,
             SharedSettings settings,
-            Identities identities,
+            IdentityLoader identities,
             XmppControl xmpp) {
         this.cluster = cluster;
         this.callBridges = callBridges;
@@ -65,7 +65,7 @@ public final class DomainCommands implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -83,7 +83,7 @@ public final class DomainCommands implements Capability {
                         DomainCommands::add),
                 CommandDefinition.change(
                         "xmpp multi_domain del", "<domain>", "stops serving a domain", DomainCommands::del),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp multi_domain list",
                         "",
                         "lists the domains other than the primary one",
@@ -91,23 +91,23 @@ public final class DomainCommands implements Capability {
                         DomainCommands::list));
     }
 
-    private Done domain(Request request) throws ConsoleException {
+    private Confirmation domain(Request request) throws ConsoleException {
         String domain = hostName(request.argument(0));
         String former = settings.domain();
         if (domain.equals(former)) {
-            return Done.of("the domain is already " + domain);
+            return Confirmation.of("the domain is already " + domain);
         }
-        notOfACallBridge(domain);
-        Await.everywhere(cluster, settings.domain(domain));
+        checkNotCallBridgeAddress(domain);
+        Await.appliedEverywhere(cluster, settings.domain(domain));
         return former == null
-                ? Done.of("the domain is " + domain)
-                : Done.of(
+                ? Confirmation.of("the domain is " + domain)
+                : Confirmation.of(
                         "the domain is " + domain + "; it was " + former,
                         "users of " + former + " can no longer log in, and call bridges now connect as <name>."
                                 + domain);
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String domain = hostName(request.argument(0));
         String key = request.argumentOrNull(1);
         String certificate = request.argumentOrNull(2);
@@ -115,35 +115,35 @@ public final class DomainCommands implements Capability {
             throw new ConsoleException(
                     "a key needs its certificate; usage: xmpp multi_domain add <domain> <key-file> <crt-file>");
         }
-        Identities.Found found = key == null ? null : identities.find(request, 1, domain);
+        IdentityLoader.LoadedIdentity found = key == null ? null : identities.find(request, 1, domain);
         HostedDomain.Identity identity = found == null ? null : found.packed();
-        notOfACallBridge(domain);
+        checkNotCallBridgeAddress(domain);
         boolean served = settings.domainNames().contains(domain);
         if (served && identity == null) {
-            return Done.of("the domain " + domain + " is already served; nothing was changed");
+            return Confirmation.of("the domain " + domain + " is already served; nothing was changed");
         }
-        List<String> files = found == null ? List.of() : Identities.sources(request, found);
-        Await.everywhere(cluster, settings.add(new HostedDomain(domain, identity)));
-        xmpp.follow(domain, files);
-        return Done.of(
+        List<String> files = found == null ? List.of() : IdentityLoader.sources(request, found);
+        Await.appliedEverywhere(cluster, settings.add(new HostedDomain(domain, identity)));
+        xmpp.watchDomainFiles(domain, files);
+        return Confirmation.of(
                 "the domain " + domain + (served ? " is already served; it now uses this certificate" : " is served"));
     }
 
-    private void notOfACallBridge(String domain) throws ConsoleException {
-        notOfACallBridge(callBridges, settings, domain);
+    private void checkNotCallBridgeAddress(String domain) throws ConsoleException {
+        checkNotCallBridgeAddress(callBridges, settings, domain);
     }
 
     /**
      * Rejects a domain that is the address of a call bridge, because the server would then answer in place of the
      * bridge.
      */
-    public static void notOfACallBridge(CallBridges callBridges, SharedSettings settings, String domain)
+    public static void checkNotCallBridgeAddress(CallBridges callBridges, SharedSettings settings, String domain)
             throws ConsoleException {
         for (CallBridge bridge : callBridges.list()) {
             for (HostedDomain served : settings.domains()) {
                 if (domain.equals(bridge.name() + "." + served.name())) {
                     throw new ConsoleException(
-                            Obstacle.CONFLICT,
+                            ErrorCategory.CONFLICT,
                             domain + " is the address of the call bridge " + bridge.name()
                                     + "; choose another domain, or run \"xmpp callbridge del " + bridge.name()
                                     + "\" first");
@@ -152,25 +152,25 @@ public final class DomainCommands implements Capability {
         }
     }
 
-    private Done del(Request request) throws ConsoleException {
+    private Confirmation del(Request request) throws ConsoleException {
         String domain = canonical(request.argument(0));
         if (domain.equals(settings.domain())) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     domain + " is the primary domain; set another with \"xmpp domain <domain-name>\"");
         }
         if (settings.domains().stream().noneMatch(served -> served.name().equals(domain))) {
             throw new ConsoleException(
-                    Obstacle.MISSING,
+                    ErrorCategory.MISSING,
                     "the domain " + domain + " is not served (\"xmpp multi_domain list\" shows the domains)");
         }
-        Await.everywhere(cluster, settings.remove(domain));
-        xmpp.follow(domain, List.of());
-        return Done.of("the domain " + domain + " is no longer served");
+        Await.appliedEverywhere(cluster, settings.remove(domain));
+        xmpp.watchDomainFiles(domain, List.of());
+        return Confirmation.of("the domain " + domain + " is no longer served");
     }
 
     private List<HostedDomain> list(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         String primary = settings.domain();
         return settings.domains().stream()
                 .filter(domain -> !domain.name().equals(primary))
@@ -188,9 +188,9 @@ public final class DomainCommands implements Capability {
     public static String hostName(String text) throws ConsoleException {
         try {
             return DomainName.of(text);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(
-                    "\"" + text + "\" is not a domain name such as example.com" + wrong.getMessage(), wrong);
+                    "\"" + text + "\" is not a domain name such as example.com" + invalid.getMessage(), invalid);
         }
     }
 

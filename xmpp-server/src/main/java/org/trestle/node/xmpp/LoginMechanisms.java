@@ -13,8 +13,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
-import org.trestle.auth.attempts.AnonymousLogins;
-import org.trestle.auth.attempts.Attempts;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
+import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.sasl.AccountMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
@@ -24,7 +24,7 @@ import org.trestle.node.pki.PkiFile;
 
 /** Builds this node's SASL mechanisms, with their rate limits and metrics. */
 public final class LoginMechanisms {
-    private static final int WAITING = 1024;
+    private static final int MAX_QUEUED_TASKS = 1024;
 
     private LoginMechanisms() {}
 
@@ -44,38 +44,39 @@ public final class LoginMechanisms {
             AccountMechanisms.Keys keys,
             Predicate<String> anonymous,
             MeterRegistry metrics) {
-        Attempts attempts = new Attempts(clients.attempts(), System::nanoTime);
-        refused(metrics, attempts, "address", Attempts::refusedAddresses);
-        refused(metrics, attempts, "account", Attempts::refusedAccounts);
-        FunctionCounter.builder("xmpp.login.forgotten", attempts, Attempts::forgotten)
+        LoginRateLimiter attempts = new LoginRateLimiter(clients.attempts(), System::nanoTime);
+        registerRefusalCounter(metrics, attempts, "address", LoginRateLimiter::refusedAddresses);
+        registerRefusalCounter(metrics, attempts, "account", LoginRateLimiter::refusedAccounts);
+        FunctionCounter.builder("xmpp.login.forgotten", attempts, LoginRateLimiter::evicted)
                 .register(metrics);
         FunctionCounter.builder("xmpp.login.busy", keys.derivation(), KeyDerivation::refused)
                 .register(metrics);
-        AnonymousLogins strangers = new AnonymousLogins(clients.anonymous(), System::nanoTime);
-        refused(metrics, strangers, "anonymous-address", AnonymousLogins::refusedAddresses);
-        refused(metrics, strangers, "anonymous", AnonymousLogins::refusedInAll);
+        AnonymousLoginLimiter anonymousLogins = new AnonymousLoginLimiter(clients.anonymous(), System::nanoTime);
+        registerRefusalCounter(metrics, anonymousLogins, "anonymous-address", AnonymousLoginLimiter::refusedAddresses);
+        registerRefusalCounter(metrics, anonymousLogins, "anonymous", AnonymousLoginLimiter::refusedByNodeLimit);
         ClientCertificates certificates = new ClientCertificates(authorities, clients.certificateNames(), Instant::now);
         return new AccountMechanisms(
                 keys,
                 certificates,
                 attempts,
                 new SecureRandom(),
-                new AccountMechanisms.Anonymous(anonymous, strangers));
+                new AccountMechanisms.Anonymous(anonymous, anonymousLogins));
     }
 
     /**
      * Creates the bounded executor that records refused logins and answers queries off the event loops. It rejects
      * tasks when its queue is full.
      */
-    public static ExecutorService desk() {
-        return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING), task -> {
+    public static ExecutorService newQueryExecutor() {
+        return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_TASKS), task -> {
             Thread thread = new Thread(task, "people");
             thread.setDaemon(true);
             return thread;
         });
     }
 
-    private static <T> void refused(MeterRegistry metrics, T counts, String limit, ToDoubleFunction<T> count) {
+    private static <T> void registerRefusalCounter(
+            MeterRegistry metrics, T counts, String limit, ToDoubleFunction<T> count) {
         FunctionCounter.builder("xmpp.login.refused", counts, count)
                 .tag("limit", limit)
                 .register(metrics);

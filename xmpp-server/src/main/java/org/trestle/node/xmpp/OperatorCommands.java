@@ -3,19 +3,19 @@ package org.trestle.node.xmpp;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.accounts.Operators;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -28,12 +28,12 @@ public final class OperatorCommands {
 
     private static final Fields<Operator> OPERATOR = Fields.<Operator>of()
             .with("name", Schema.TEXT, Operator::name)
-            .with("role", Schema.TEXT, operator -> operator.role().word());
+            .with("role", Schema.TEXT, operator -> operator.role().label());
 
     private static final Fields<List<Operator>> OPERATORS = Fields.lines(
             "users",
             OPERATOR,
-            operator -> operator.name() + " (" + operator.role().word() + ")",
+            operator -> operator.name() + " (" + operator.role().label() + ")",
             "no operator accounts; add one with \"user add <name> admin|audit|api\"");
 
     private final Cluster cluster;
@@ -48,7 +48,7 @@ public final class OperatorCommands {
         this.settings = settings;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -69,7 +69,7 @@ public final class OperatorCommands {
                         "<name>",
                         "removes an operator account and ends its sessions",
                         OperatorCommands::del),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "user list",
                         "",
                         "lists the operator accounts; \"xmpp user list\" lists the XMPP users",
@@ -78,28 +78,29 @@ public final class OperatorCommands {
     }
 
     private List<Operator> list(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return operators.list();
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String name = name(request);
         Operator.Role role = role(request.argument(1));
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         if (operators.find(name) != null) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, name + " already exists; change its password with \"user passwd " + name + "\"");
+                    ErrorCategory.CONFLICT,
+                    name + " already exists; change its password with \"user passwd " + name + "\"");
         }
         String namesake = name + "@" + settings.domain();
         if (accounts.isAdmin(namesake)) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     "the administrator " + namesake + " already logs in as \"" + name + "\"; choose another name");
         }
         String password = request.secret(PASSWORD_FILE, "password", true);
-        Await.everywhere(cluster, operators.add(name, role, password));
-        return Done.of(
-                "user " + name + " added (" + role.word() + ")",
+        Await.appliedEverywhere(cluster, operators.add(name, role, password));
+        return Confirmation.of(
+                "user " + name + " added (" + role.label() + ")",
                 "this account can also log in with SSH (\"user ssh\" shows the address); \"user ssh " + "disable "
                         + name + "\" prevents that");
     }
@@ -114,22 +115,22 @@ public final class OperatorCommands {
 
     private static Operator.Role role(String word) throws ConsoleException {
         return Arrays.stream(Operator.Role.values())
-                .filter(role -> role.word().equals(word))
+                .filter(role -> role.label().equals(word))
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException("\"" + word
                         + "\" is not a role; admin has full access, audit is read-only, api is for programs"));
     }
 
-    private Done passwd(Request request) throws ConsoleException, IOException {
+    private Confirmation passwd(Request request) throws ConsoleException, IOException {
         String name = name(request);
         String password = request.secret(PASSWORD_FILE, "password", true);
-        Await.everywhere(cluster, operators.passwd(name, password));
-        return Done.of("password of user " + name + " changed");
+        Await.appliedEverywhere(cluster, operators.passwd(name, password));
+        return Confirmation.of("password of user " + name + " changed");
     }
 
-    private Done del(Request request) throws ConsoleException {
+    private Confirmation del(Request request) throws ConsoleException {
         String name = name(request);
-        Await.everywhere(cluster, operators.del(name));
-        return Done.of("user " + name + " deleted");
+        Await.appliedEverywhere(cluster, operators.del(name));
+        return Confirmation.of("user " + name + " deleted");
     }
 }

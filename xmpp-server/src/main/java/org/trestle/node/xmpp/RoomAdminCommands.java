@@ -2,17 +2,17 @@ package org.trestle.node.xmpp;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Details;
@@ -47,7 +47,7 @@ public final class RoomAdminCommands {
             .with("rooms", Schema.list(SUMMARY), Page::rooms)
             .with("offset", Schema.NUMBER, page -> (long) page.offset())
             .with("total", Schema.NUMBER, page -> (long) page.total())
-            .said(RoomAdminCommands::text);
+            .withText(RoomAdminCommands::text);
 
     private static final Fields<Part> PART = Fields.<Part>of()
             .with("table", Schema.TEXT, Part::table)
@@ -61,7 +61,7 @@ public final class RoomAdminCommands {
     private static final Fields<Occupant> OCCUPANT = Fields.<Occupant>of()
             .with("nickname", Schema.TEXT, Occupant::nick)
             .with("jid", Schema.TEXT, occupant -> occupant.jid().toString())
-            .with("role", Schema.TEXT, occupant -> occupant.role().word())
+            .with("role", Schema.TEXT, occupant -> occupant.role().value())
             .with("presenceBytes", Schema.NUMBER, occupant -> (long) occupant.presence().length);
 
     private static final Fields<Details> DETAILS = Fields.<Details>of()
@@ -77,7 +77,7 @@ public final class RoomAdminCommands {
             .with("storage", Schema.list(PART), Details::parts)
             .with("affiliations", Schema.list(MEMBER), Details::affiliations)
             .with("occupants", Schema.list(OCCUPANT), Details::occupants)
-            .said(RoomAdminCommands::text);
+            .withText(RoomAdminCommands::text);
 
     private static final Fields<Limits> LIMITS = Fields.<Limits>of()
             .with("Occupants per room", "occupants", Schema.NUMBER, limits -> (long) limits.occupants())
@@ -90,13 +90,13 @@ public final class RoomAdminCommands {
         this.cluster = cluster;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<RoomAdminCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp room list",
                         "[<domain>] [--creator JID] [--limit COUNT] [--offset COUNT]",
                         "lists rooms, the largest first",
@@ -114,7 +114,7 @@ public final class RoomAdminCommands {
                         "<room> [--reason TEXT]",
                         "removes all occupants from a room and deletes it with its history",
                         RoomAdminCommands::destroy),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp room limits",
                         "",
                         "shows the configurable room limits",
@@ -141,7 +141,7 @@ public final class RoomAdminCommands {
         String creator = request.option("--creator");
         int limit = option(request, "--limit", DEFAULT_PAGE_ROOMS, 1, MAX_PAGE_ROOMS);
         int offset = option(request, "--offset", 0, 0, Integer.MAX_VALUE);
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         List<Summary> rooms =
                 new ArrayList<>(directory().list(domain == null ? null : DomainCommands.canonical(domain)));
         if (creator != null) {
@@ -154,7 +154,7 @@ public final class RoomAdminCommands {
 
     private Details show(Request request) throws ConsoleException {
         BareJid room = room(request);
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         Details details = directory().describe(room);
         if (details == null) {
             throw missing(room);
@@ -162,13 +162,13 @@ public final class RoomAdminCommands {
         return details;
     }
 
-    private Done destroy(Request request) throws ConsoleException {
+    private Confirmation destroy(Request request) throws ConsoleException {
         BareJid room = room(request);
         String reason = request.option("--reason");
         if (reason != null && reason.length() > MAX_REASON_CHARS) {
             throw new ConsoleException("--reason may have at most " + MAX_REASON_CHARS + " characters");
         }
-        Await.done(cluster.tables().barrier(), Await.CHANGE);
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
         String identity = directory().identity(room);
         if (identity == null) {
             throw missing(room);
@@ -177,27 +177,29 @@ public final class RoomAdminCommands {
         while (true) {
             Change step = directory().nextDestructionStep(room, identity, reason);
             if (step == null) {
-                Await.everywhere(cluster);
-                return Done.of("the room " + room + " was destroyed");
+                Await.appliedEverywhere(cluster);
+                return Confirmation.of("the room " + room + " was destroyed");
             }
-            if (!Await.done(cluster.tables().commit(step), Await.CHANGE).applied() && ++conflicts > MAX_CONFLICTS) {
+            if (!Await.done(cluster.tables().commit(step), Await.CHANGE_TIMEOUT).applied()
+                    && ++conflicts > MAX_CONFLICTS) {
                 throw new ConsoleException(
-                        Obstacle.BUSY, "the room " + room + " kept changing while it was being destroyed; try again");
+                        ErrorCategory.BUSY,
+                        "the room " + room + " kept changing while it was being destroyed; try again");
             }
         }
     }
 
     private Limits limits(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return new Limits(directory().maxOccupants(), directory().maxPersistentRooms());
     }
 
-    private Done set(Request request, Setting<Integer> setting, int min) throws ConsoleException {
+    private Confirmation set(Request request, Setting<Integer> setting, int min) throws ConsoleException {
         String text = request.argument(0);
         Integer count =
                 text.equalsIgnoreCase("default") ? null : Integer.valueOf(number("the limit", text, min, MAX_LIMIT));
-        Await.everywhere(cluster, setting.set(cluster.tables(), count));
-        return Done.of(
+        Await.appliedEverywhere(cluster, setting.set(cluster.tables(), count));
+        return Confirmation.of(
                 setting.equals(Setting.ROOM_OCCUPANTS)
                         ? "a room may have " + count(directory().maxOccupants(), "occupant") + "; nobody is removed"
                         : "an account may have " + count(directory().maxPersistentRooms(), "persistent room")
@@ -231,7 +233,7 @@ public final class RoomAdminCommands {
 
     private static ConsoleException missing(BareJid room) {
         return new ConsoleException(
-                Obstacle.MISSING, "there is no room " + room + "; \"xmpp room list\" shows the rooms");
+                ErrorCategory.MISSING, "there is no room " + room + "; \"xmpp room list\" shows the rooms");
     }
 
     private static String count(long count, String noun) {
@@ -277,7 +279,7 @@ public final class RoomAdminCommands {
         text.append(room.occupants().isEmpty() ? "" : "Occupants:\n");
         room.occupants()
                 .forEach(occupant -> text.append("  " + occupant.nick() + ": " + occupant.jid() + ", "
-                        + occupant.role().word() + ", presence of " + count(occupant.presence().length, "byte")
+                        + occupant.role().value() + ", presence of " + count(occupant.presence().length, "byte")
                         + "\n"));
         return text.toString();
     }

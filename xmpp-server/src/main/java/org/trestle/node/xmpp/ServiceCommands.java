@@ -8,12 +8,12 @@ import java.util.Map;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.contact.ContactFeature;
@@ -39,7 +39,7 @@ public final class ServiceCommands {
         }
         Fields<Map<String, String>> roles = all;
         return roles.optional("text", Schema.TEXT, published -> published.isEmpty() ? NO_CONTACTS : null)
-                .said(published -> published.isEmpty() ? NO_CONTACTS : roles.text(published));
+                .withText(published -> published.isEmpty() ? NO_CONTACTS : roles.text(published));
     }
 
     private final Cluster cluster;
@@ -50,13 +50,13 @@ public final class ServiceCommands {
         this.settings = settings;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<ServiceCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp registration",
                         "",
                         "shows whether in-band registration is enabled",
@@ -76,13 +76,13 @@ public final class ServiceCommands {
                         "xmpp contact set",
                         "<role> <address>…",
                         "publishes contact addresses for a role, such as abuse mailto:abuse@example.com",
-                        ServiceCommands::contact),
+                        ServiceCommands::setContact),
                 CommandDefinition.change(
                         "xmpp contact del",
                         "<role>",
                         "removes the contact addresses of a role",
-                        ServiceCommands::noContact),
-                CommandDefinition.look(
+                        ServiceCommands::deleteContact),
+                CommandDefinition.readOnly(
                         "xmpp contact list",
                         "",
                         "lists the published contact addresses",
@@ -91,28 +91,28 @@ public final class ServiceCommands {
     }
 
     private boolean show(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return settings.get(Setting.REGISTRATION) != null;
     }
 
-    private Done registration(boolean open) throws ConsoleException {
-        Await.everywhere(cluster, settings.set(Setting.REGISTRATION, open ? true : null));
-        return Done.of(
+    private Confirmation registration(boolean open) throws ConsoleException {
+        Await.appliedEverywhere(cluster, settings.set(Setting.REGISTRATION, open ? true : null));
+        return Confirmation.of(
                 open
                         ? "registration is enabled: anyone can create an account"
                         : "registration is disabled: only administrators, authorized call bridges and the "
                                 + "console can create accounts");
     }
 
-    private Done contact(Request request) throws ConsoleException {
+    private Confirmation setContact(Request request) throws ConsoleException {
         String role = role(request);
         List<String> addresses =
                 request.arguments().subList(1, request.arguments().size());
         for (String address : addresses) {
             check(address);
         }
-        Await.everywhere(cluster, settings.set(Setting.contact(role), addresses));
-        return Done.of("published for " + role + ": " + String.join(" ", addresses));
+        Await.appliedEverywhere(cluster, settings.set(Setting.contact(role), addresses));
+        return Confirmation.of("published for " + role + ": " + String.join(" ", addresses));
     }
 
     private static void check(String address) throws ConsoleException {
@@ -131,13 +131,13 @@ public final class ServiceCommands {
                 + "https://example.com/status; nothing was changed";
     }
 
-    private Done noContact(Request request) throws ConsoleException {
-        Await.everywhere(cluster, settings.set(Setting.contact(role(request)), null));
-        return Done.of("no addresses are published for " + request.argument(0));
+    private Confirmation deleteContact(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, settings.set(Setting.contact(role(request)), null));
+        return Confirmation.of("no addresses are published for " + request.argument(0));
     }
 
     private Map<String, String> contacts(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         Map<String, String> published = new HashMap<>();
         for (String role : ContactFeature.ROLES) {
             List<String> addresses = settings.get(Setting.contact(role));

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ImportReport;
@@ -13,13 +13,13 @@ import org.trestle.auth.prep.Prepared;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
-import org.trestle.node.console.Freshness;
-import org.trestle.node.console.Progress;
+import org.trestle.node.console.ProgressReporter;
+import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -32,11 +32,14 @@ public final class UserCommands {
     private static final Fields<Account> USER = Fields.<Account>of()
             .with("jid", Schema.TEXT, Account::jid)
             .with("admin", Schema.FLAG, Account::admin)
-            .optional("disabled", Schema.FLAG, account -> account.standing().disabled() ? true : null)
-            .optional("guestUntil", Schema.TEXT, account -> account.standing().expiry());
+            .optional("disabled", Schema.FLAG, account -> account.status().disabled() ? true : null)
+            .optional("guestUntil", Schema.TEXT, account -> account.status().expiry());
 
     private static final Fields<List<Account>> USERS = Fields.lines(
-            "users", USER, account -> account.jid() + marks(account), "no users; add one with \"xmpp user add <jid>\"");
+            "users",
+            USER,
+            account -> account.jid() + statusSuffix(account),
+            "no users; add one with \"xmpp user add <jid>\"");
 
     private static final Fields<ImportReport.LineError> ERROR = Fields.<ImportReport.LineError>of()
             .with("line", Schema.NUMBER, ImportReport.LineError::line)
@@ -44,14 +47,14 @@ public final class UserCommands {
 
     /** The output of an import. It counts as a failure if any line was skipped. */
     private static final Fields<ImportReport> IMPORT = Fields.<ImportReport>of()
-            .with("success", Schema.FLAG, UserCommands::whole)
+            .with("success", Schema.FLAG, UserCommands::isComplete)
             .with("added", Schema.NUMBER, ImportReport::added)
             .with("updated", Schema.NUMBER, ImportReport::updated)
             .with("unchanged", Schema.NUMBER, ImportReport::unchanged)
             .with("refused", Schema.NUMBER, ImportReport::refused)
             .with("errors", Schema.list(ERROR), ImportReport::errors)
-            .said(UserCommands::words)
-            .exit(report -> whole(report) ? 0 : 1);
+            .withText(UserCommands::format)
+            .exit(report -> isComplete(report) ? 0 : 1);
 
     private final Cluster cluster;
     private final Accounts accounts;
@@ -63,7 +66,7 @@ public final class UserCommands {
         this.settings = settings;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
@@ -81,7 +84,7 @@ public final class UserCommands {
                         UserCommands::passwd),
                 CommandDefinition.change(
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
-                CommandDefinition.look("xmpp user list", "", "lists the users", USERS, UserCommands::list),
+                CommandDefinition.readOnly("xmpp user list", "", "lists the users", USERS, UserCommands::list),
                 CommandDefinition.change(
                         "xmpp user import",
                         "<csv-file>",
@@ -97,25 +100,25 @@ public final class UserCommands {
     }
 
     private List<Account> list(Request request) {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         return accounts.list();
     }
 
-    private Done add(Request request) throws ConsoleException, IOException {
+    private Confirmation add(Request request) throws ConsoleException, IOException {
         String jid = bareJid(request.argument(0));
         if (accounts.exists(jid)) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT,
+                    ErrorCategory.CONFLICT,
                     jid + " already exists; change its password with \"xmpp user passwd " + jid + "\"");
         }
         String domain = jid.substring(jid.indexOf('@') + 1);
         if (!settings.domainNames().contains(domain)) {
             // The domain may have just been added through another node.
-            Freshness.await(cluster, request);
+            ReadBarrier.await(cluster, request);
         }
         String password = request.secret(PASSWORD_FILE, "password", true);
-        Account account = Await.everywhere(cluster, accounts.add(jid, password, request.has(ADMIN)));
-        return Done.of("user " + account.jid() + " added" + (account.admin() ? " as an administrator" : ""));
+        Account account = Await.appliedEverywhere(cluster, accounts.add(jid, password, request.has(ADMIN)));
+        return Confirmation.of("user " + account.jid() + " added" + (account.admin() ? " as an administrator" : ""));
     }
 
     /** Validates an account's JID, so that an invalid one is rejected before the password prompt. */
@@ -127,25 +130,25 @@ public final class UserCommands {
         }
     }
 
-    private Done passwd(Request request) throws ConsoleException, IOException {
+    private Confirmation passwd(Request request) throws ConsoleException, IOException {
         bareJid(request.argument(0));
         String password = request.secret(PASSWORD_FILE, "password", true);
-        Await.everywhere(cluster, accounts.passwd(request.argument(0), password));
-        return Done.of("password of user " + request.argument(0) + " changed");
+        Await.appliedEverywhere(cluster, accounts.passwd(request.argument(0), password));
+        return Confirmation.of("password of user " + request.argument(0) + " changed");
     }
 
-    private Done del(Request request) throws ConsoleException {
-        Await.everywhere(cluster, accounts.del(request.argument(0)));
-        return Done.of("user " + request.argument(0) + " deleted");
+    private Confirmation del(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, accounts.del(request.argument(0)));
+        return Confirmation.of("user " + request.argument(0) + " deleted");
     }
 
     private ImportReport importAll(Request request, boolean passwords) throws ConsoleException, IOException {
-        Freshness.await(cluster, request);
+        ReadBarrier.await(cluster, request);
         byte[] file = request.terminal().file(request.argument(0));
-        Progress progress = new Progress(request, "users");
-        ImportReport report = Await.end(accounts.importAll(file, passwords, soFar -> {
+        ProgressReporter progress = new ProgressReporter(request, "users");
+        ImportReport report = Await.withoutTimeout(accounts.importAll(file, passwords, soFar -> {
             int done = soFar.added() + soFar.updated() + soFar.unchanged();
-            return progress.at(done, done + soFar.left());
+            return progress.report(done, done + soFar.left());
         }));
         if (report.left() > 0) {
             log.warn(
@@ -156,22 +159,22 @@ public final class UserCommands {
         if (report.added() + report.updated() + report.unchanged() + report.refused() == 0) {
             request.progress("the file contains no users");
         }
-        Await.everywhere(cluster);
+        Await.appliedEverywhere(cluster);
         return report;
     }
 
-    private static String marks(Account account) {
-        Instant expiry = account.standing().expiry();
+    private static String statusSuffix(Account account) {
+        Instant expiry = account.status().expiry();
         return (account.admin() ? " (admin)" : "")
-                + (account.standing().disabled() ? " (disabled)" : "")
+                + (account.status().disabled() ? " (disabled)" : "")
                 + (expiry == null ? "" : " (guest until " + expiry + ")");
     }
 
-    private static boolean whole(ImportReport report) {
+    private static boolean isComplete(ImportReport report) {
         return report.refused() == 0 && report.left() == 0;
     }
 
-    private static String words(ImportReport report) {
+    private static String format(ImportReport report) {
         StringBuilder text = new StringBuilder();
         report.errors().forEach(error -> text.append("FAILURE: ").append(error).append('\n'));
         if (report.refused() > report.errors().size()) {
@@ -179,7 +182,7 @@ public final class UserCommands {
                     .append(report.refused() - report.errors().size())
                     .append(" more lines\n");
         }
-        return text.append(whole(report) ? "SUCCESS: " : "FAILURE: ")
+        return text.append(isComplete(report) ? "SUCCESS: " : "FAILURE: ")
                 .append(report.added())
                 .append(" added, ")
                 .append(report.updated())

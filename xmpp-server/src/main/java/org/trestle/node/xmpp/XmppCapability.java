@@ -9,12 +9,12 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.Check;
 import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.Purpose;
-import org.trestle.node.console.Verb;
-import org.trestle.node.pki.Identities;
-import org.trestle.node.pki.NodeKeys;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -28,7 +28,7 @@ public final class XmppCapability implements Capability {
             Membership membership,
             CallBridges callBridges,
             SharedSettings settings,
-            Identities identities,
+            IdentityLoader identities,
             XmppControl xmpp) {
         this.xmpp = xmpp;
         this.commands = new XmppCommands(cluster, membership, callBridges, settings, identities, xmpp);
@@ -40,7 +40,7 @@ public final class XmppCapability implements Capability {
     }
 
     @Override
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> commands() {
         return commands.verbs();
     }
 
@@ -55,7 +55,7 @@ public final class XmppCapability implements Capability {
 
     @Override
     public List<Finding> findings() {
-        Set<Purpose> all = Set.of(Purpose.LOGINS, Purpose.BRIDGES);
+        Set<ServerFunction> all = Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
         if (!xmpp.enabled()) {
             return List.of(new Finding(Layer.SERVICE, all, "XMPP is disabled on this node", "run \"xmpp enable\""));
         }
@@ -74,14 +74,15 @@ public final class XmppCapability implements Capability {
                     "this node accepts no clients: it redirects them to " + host,
                     "run \"xmpp drain off\" to accept clients again"));
         }
-        xmpp.objections()
-                .forEach(objection -> found.add(new Finding(Layer.CERTIFICATE, all, objection, NodeKeys.CURE)));
+        xmpp.certificateProblems()
+                .forEach(objection ->
+                        found.add(new Finding(Layer.CERTIFICATE, all, objection, NodeCertificates.REMEDY)));
         return found;
     }
 
     @Override
-    public void begin() throws ConsoleException {
-        xmpp.begin();
+    public void start() throws ConsoleException {
+        xmpp.start();
     }
 
     @Override

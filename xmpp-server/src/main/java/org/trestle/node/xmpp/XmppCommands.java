@@ -3,23 +3,23 @@ package org.trestle.node.xmpp;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.StateUse;
-import org.trestle.node.cluster.Departure;
+import org.trestle.cluster.api.StateUsage;
+import org.trestle.node.cluster.ClusterLeaveProcedure;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Check;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Done;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
-import org.trestle.node.console.Verb;
-import org.trestle.node.pki.Identities;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -32,13 +32,13 @@ public final class XmppCommands {
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int CLIENT_PORT = 5222;
-    private static final int MOST_MOTD = 2000;
+    private static final int MAX_MOTD_CHARS = 2000;
 
     private record Configuration(
             boolean enabled,
             boolean clustered,
             @Nullable String domain,
-            XmppControl.Serving serving,
+            XmppControl.ServiceStatus serving,
             int maxSessions) {}
 
     private static final Fields<Configuration> CONFIGURATION = Fields.<Configuration>of()
@@ -66,25 +66,25 @@ public final class XmppCommands {
                     "maxSessionsPerUser",
                     Schema.numberAs(XmppCommands::limit),
                     Configuration::maxSessions)
-            .with("STATUS", "status", Schema.TEXT, shown -> shown.serving().words());
+            .with("STATUS", "status", Schema.TEXT, shown -> shown.serving().statusText());
 
     /**
      * The result of {@code xmpp status}.
      *
      * @param exit 2 if {@code --check} was given and the node is not serving
      */
-    private record Condition(String words, @Nullable String nearlyFull, int exit) {}
+    private record Status(String text, @Nullable String nearlyFull, int exit) {}
 
-    private static final Fields<Condition> CONDITION = Fields.<Condition>of()
-            .with("STATUS", "status", Schema.TEXT, Condition::words)
-            .optional("Nearly full", "nearlyFull", Schema.TEXT, Condition::nearlyFull)
-            .exit(Condition::exit);
+    private static final Fields<Status> STATUS_FIELDS = Fields.<Status>of()
+            .with("STATUS", "status", Schema.TEXT, Status::text)
+            .optional("Nearly full", "nearlyFull", Schema.TEXT, Status::nearlyFull)
+            .exit(Status::exit);
 
     private final Cluster cluster;
     private final Membership membership;
     private final CallBridges callBridges;
     private final SharedSettings settings;
-    private final Identities identities;
+    private final IdentityLoader identities;
     private final XmppControl xmpp;
 
     public XmppCommands(
@@ -92,7 +92,7 @@ public final class XmppCommands {
             Membership membership,
             CallBridges callBridges,
             SharedSettings settings,
-            Identities identities,
+            IdentityLoader identities,
             XmppControl xmpp) {
         this.cluster = cluster;
         this.membership = membership;
@@ -102,30 +102,30 @@ public final class XmppCommands {
         this.xmpp = xmpp;
     }
 
-    public List<Verb<?>> verbs() {
+    public List<ConsoleCommand<?>> verbs() {
         return CommandDefinition.bind(definitions(), this);
     }
 
     public static List<CommandDefinition<XmppCommands, ?>> definitions() {
         return List.of(
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp",
                         "",
                         "shows the configuration and whether XMPP is running",
                         CONFIGURATION,
                         (commands, request) -> commands.show()),
-                CommandDefinition.look(
+                CommandDefinition.readOnly(
                         "xmpp status",
                         "[--check]",
                         "shows whether XMPP is running on this node; --check: exit code 2 if it is not "
                                 + "serving clients",
-                        CONDITION,
+                        STATUS_FIELDS,
                         XmppCommands::status),
                 CommandDefinition.change(
                         "xmpp enable",
                         "",
                         "starts XMPP on this node",
-                        Check.TOLD,
+                        Check.FIELDS,
                         (commands, request) -> commands.enable()),
                 CommandDefinition.change(
                         "xmpp disable",
@@ -175,31 +175,31 @@ public final class XmppCommands {
                         "xmpp motd del",
                         "",
                         "removes the message of the day",
-                        (commands, request) -> commands.noMotd()));
+                        (commands, request) -> commands.deleteMotd()));
     }
 
     private Configuration show() {
-        XmppControl.Serving serving = xmpp.serving();
-        Integer most = settings.get(Setting.MAX_SESSIONS);
+        XmppControl.ServiceStatus serving = xmpp.status();
+        Integer max = settings.get(Setting.MAX_SESSIONS);
         return new Configuration(
                 xmpp.state().enabled(),
                 cluster.status().clustered(),
                 settings.domain(),
                 serving,
-                most == null ? xmpp.maxSessions() : most);
+                max == null ? xmpp.maxSessions() : max);
     }
 
-    private static String limit(int most) {
-        return most == UNLIMITED ? "unlimited" : String.valueOf(most);
+    private static String limit(int max) {
+        return max == UNLIMITED ? "unlimited" : String.valueOf(max);
     }
 
-    private Condition status(Request request) {
-        StateUse state = cluster.status().state();
-        boolean serves = xmpp.serving().running() && cluster.serving() && settings.domain() != null;
-        return new Condition(
-                xmpp.serving().words(),
-                state != null && state.alarm() ? state.words() : null,
-                serves || !request.has(Check.OPTION) ? 0 : Check.NOBODY_SERVED);
+    private Status status(Request request) {
+        StateUsage state = cluster.status().state();
+        boolean serves = xmpp.status().running() && cluster.serving() && settings.domain() != null;
+        return new Status(
+                xmpp.status().statusText(),
+                state != null && state.alarm() ? state.summary() : null,
+                serves || !request.has(Check.OPTION) ? 0 : Check.EXIT_NOT_SERVING);
     }
 
     private List<Check> enable() throws ConsoleException {
@@ -218,54 +218,55 @@ public final class XmppCommands {
                         ? new Check(true, "Domain configured")
                         : new Check(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
         checks.add(new Check(true, "Key and certificate pair match"));
-        XmppControl.Serving serving = xmpp.serving();
-        checks.add(new Check(serving.running(), serving.running() ? "XMPP server enabled" : serving.words()));
+        XmppControl.ServiceStatus serving = xmpp.status();
+        checks.add(new Check(serving.running(), serving.running() ? "XMPP server enabled" : serving.statusText()));
         return checks;
     }
 
-    private Done disable() throws ConsoleException {
+    private Confirmation disable() throws ConsoleException {
         xmpp.change(xmpp.state().withEnabled(false));
-        return Done.of("XMPP server disabled");
+        return Confirmation.of("XMPP server disabled");
     }
 
-    private Done restart() throws ConsoleException {
+    private Confirmation restart() throws ConsoleException {
         if (!xmpp.state().enabled()) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "XMPP is disabled on this node; start it with \"xmpp enable\"");
+                    ErrorCategory.CONFLICT, "XMPP is disabled on this node; start it with \"xmpp enable\"");
         }
         xmpp.restart();
-        return Done.of("XMPP server restarted");
+        return Confirmation.of("XMPP server restarted");
     }
 
-    private Done reset(Request request) throws ConsoleException {
-        boolean silent = cluster.status().clustered() && new Departure(cluster, membership, xmpp).leave(request);
+    private Confirmation reset(Request request) throws ConsoleException {
+        boolean disabled =
+                cluster.status().clustered() && new ClusterLeaveProcedure(cluster, membership, xmpp).leave(request);
         for (var bridge : callBridges.list()) {
-            Await.everywhere(cluster, callBridges.del(bridge.name()));
+            Await.appliedEverywhere(cluster, callBridges.del(bridge.name()));
             request.progress("callbridge " + bridge.name() + " deleted");
         }
-        return Done.of("this node is standalone and has no call bridges"
-                + (silent ? "; it refuses XMPP connections until you run \"xmpp enable\"" : ""));
+        return Confirmation.of("this node is standalone and has no call bridges"
+                + (disabled ? "; it refuses XMPP connections until you run \"xmpp enable\"" : ""));
     }
 
-    private Done listen(Request request) throws ConsoleException {
+    private Confirmation listen(Request request) throws ConsoleException {
         List<String> interfaces = request.isNone() ? List.of() : List.copyOf(request.arguments());
         xmpp.change(xmpp.state().withListen(interfaces));
-        return Done.of("listening on " + String.join(" ", xmpp.serving().listening()));
+        return Confirmation.of("listening on " + String.join(" ", xmpp.status().listening()));
     }
 
-    private Done certs(Request request) throws ConsoleException, java.io.IOException {
+    private Confirmation certs(Request request) throws ConsoleException, java.io.IOException {
         if (request.isNone()) {
             xmpp.change(xmpp.state().withCertificate(null));
-            return Done.of("this node uses its own self-signed certificate: "
-                    + xmpp.serving().certificateFile());
+            return Confirmation.of("this node uses its own self-signed certificate: "
+                    + xmpp.status().certificateFile());
         }
         if (request.arguments().size() == 1) {
             throw new ConsoleException(
                     "the certificate file is missing; usage: xmpp certs <key-file> <crt-file> [<crt-bundle>]");
         }
         String domain = settings.domain();
-        Identities.Found found = identities.find(request, 0, domain);
-        identities.tellMissing(
+        IdentityLoader.LoadedIdentity found = identities.find(request, 0, domain);
+        identities.warnAboutMissingNames(
                 request,
                 found,
                 domain == null ? null : published(domain),
@@ -274,7 +275,7 @@ public final class XmppCommands {
                         .map(HostedDomain::name)
                         .toList());
         xmpp.change(xmpp.state().withCertificate(identities.install(request, found)));
-        return Done.of("Key and certificate pair match");
+        return Confirmation.of("Key and certificate pair match");
     }
 
     private @Nullable String published(String domain) {
@@ -285,45 +286,45 @@ public final class XmppCommands {
                 .orElse(null);
     }
 
-    private Done maxSessions(Request request) throws ConsoleException {
+    private Confirmation maxSessions(Request request) throws ConsoleException {
         String word = request.argument(0);
         if (request.isNone()) {
-            Await.everywhere(cluster, settings.set(Setting.MAX_SESSIONS, null));
-            return Done.of("Max sessions per user: " + xmpp.maxSessions() + ", as configured");
+            Await.appliedEverywhere(cluster, settings.set(Setting.MAX_SESSIONS, null));
+            return Confirmation.of("Max sessions per user: " + xmpp.maxSessions() + ", as configured");
         }
-        int most = word.equalsIgnoreCase("unlimited") ? UNLIMITED : number(word);
-        Await.everywhere(cluster, settings.set(Setting.MAX_SESSIONS, most));
-        return Done.of("Max sessions per user: " + limit(most));
+        int max = word.equalsIgnoreCase("unlimited") ? UNLIMITED : number(word);
+        Await.appliedEverywhere(cluster, settings.set(Setting.MAX_SESSIONS, max));
+        return Confirmation.of("Max sessions per user: " + limit(max));
     }
 
-    private Done resourceConflict(Request request) throws ConsoleException {
+    private Confirmation resourceConflict(Request request) throws ConsoleException {
         ConflictPolicy policy = ConflictPolicy.of(request.argument(0));
         if (policy == null) {
             throw new ConsoleException("\"" + request.argument(0)
                     + "\" is not a policy; use replace (closes the older session), refuse (rejects the "
                     + "newer session) or rename (assigns the newer session another resource)");
         }
-        Await.everywhere(cluster, settings.set(Setting.RESOURCE_CONFLICT, policy));
-        return Done.of("resource conflict policy: " + policy.word());
+        Await.appliedEverywhere(cluster, settings.set(Setting.RESOURCE_CONFLICT, policy));
+        return Confirmation.of("resource conflict policy: " + policy.settingValue());
     }
 
-    private Done drain(Request request) throws ConsoleException {
+    private Confirmation drain(Request request) throws ConsoleException {
         String host = request.argument(0);
         if (host.equalsIgnoreCase("off")) {
             xmpp.drain(null);
-            return Done.of("this node accepts clients again");
+            return Confirmation.of("this node accepts clients again");
         }
-        NodeAddress there = Hosts.parse(host, CLIENT_PORT);
-        boolean here = cluster.status().peers().stream()
+        NodeAddress target = HostArgument.parse(host, CLIENT_PORT);
+        boolean isThisNode = cluster.status().peers().stream()
                 .anyMatch(peer -> peer.id().equals(cluster.self())
-                        && peer.client().port() == there.port()
-                        && peer.client().host().equalsIgnoreCase(there.host()));
-        if (here) {
+                        && peer.client().port() == target.port()
+                        && peer.client().host().equalsIgnoreCase(target.host()));
+        if (isThisNode) {
             throw new ConsoleException(
                     host + " is this node; give another node's address (\"xmpp cluster status\" lists them)");
         }
         xmpp.drain(host);
-        return Done.of("this node redirects its clients to " + host + " until you run \"xmpp drain off\"");
+        return Confirmation.of("this node redirects its clients to " + host + " until you run \"xmpp drain off\"");
     }
 
     private static int number(String word) throws ConsoleException {
@@ -340,18 +341,18 @@ public final class XmppCommands {
         throw new ConsoleException("a user needs at least 1 session, not " + word);
     }
 
-    private Done motd(Request request) throws ConsoleException {
+    private Confirmation motd(Request request) throws ConsoleException {
         String message = String.join(" ", request.arguments());
-        if (message.length() > MOST_MOTD) {
+        if (message.length() > MAX_MOTD_CHARS) {
             throw new ConsoleException(
-                    "the message has " + message.length() + " characters; the maximum is " + MOST_MOTD);
+                    "the message has " + message.length() + " characters; the maximum is " + MAX_MOTD_CHARS);
         }
-        Await.everywhere(cluster, settings.set(Setting.MOTD, message));
-        return Done.of("message set");
+        Await.appliedEverywhere(cluster, settings.set(Setting.MOTD, message));
+        return Confirmation.of("message set");
     }
 
-    private Done noMotd() throws ConsoleException {
-        Await.everywhere(cluster, settings.set(Setting.MOTD, null));
-        return Done.of("message removed");
+    private Confirmation deleteMotd() throws ConsoleException {
+        Await.appliedEverywhere(cluster, settings.set(Setting.MOTD, null));
+        return Confirmation.of("message removed");
     }
 }

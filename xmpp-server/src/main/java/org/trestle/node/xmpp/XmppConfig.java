@@ -5,28 +5,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.AnonymousLogins;
+import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.attempts.Budget;
+import org.trestle.auth.attempts.FailureRate;
 import org.trestle.auth.cert.NameSource;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The XMPP options: {@code trestle.components}, {@code trestle.clients} and {@code trestle.limits}.
  *
  * @param plainNetworks the networks from which components may connect without TLS
  */
-public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits limits) {
+public record XmppConfig(List<IpNetwork> plainNetworks, Clients clients, Limits limits) {
     private static final String LIMITS = "trestle.limits.";
     private static final String LOGINS = "trestle.limits.failed-logins.";
     private static final String ANONYMOUS = "trestle.limits.anonymous-logins.";
-    private static final int MANY = 1_000_000;
+    private static final int MAX_COUNT = 1_000_000;
     private static final Duration SECOND = Duration.ofSeconds(1);
-    private static final Duration LONGEST_LOGIN = Duration.ofMinutes(5);
-    private static final Duration SHORTEST_RECOVERY = Duration.ofMillis(1);
-    private static final Duration LONGEST_RECOVERY = Duration.ofDays(1);
+    private static final Duration MAX_LOGIN_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration MIN_RECOVERY = Duration.ofMillis(1);
+    private static final Duration MAX_RECOVERY = Duration.ofDays(1);
 
     public XmppConfig {
         plainNetworks = List.copyOf(plainNetworks);
@@ -43,7 +43,7 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
     public record Clients(
             boolean plainOnLoopback,
             AttemptLimits attempts,
-            AnonymousLogins.Limits anonymous,
+            AnonymousLoginLimiter.Limits anonymous,
             @Nullable Path authorities,
             List<NameSource> certificateNames) {
         public Clients {
@@ -65,14 +65,14 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
             int components,
             int sessionsPerUser,
             int anonymousSessionsPerAddress,
-            List<Network> reservedNetworks) {}
+            List<IpNetwork> reservedNetworks) {}
 
     public static XmppConfig read(Options options) throws ConfigurationException {
         return new XmppConfig(
                 options.list(
                         "trestle.components.plain-networks",
                         "a list of networks, such as [\"127.0.0.0/8\", \"10.1.0.0/16\"]",
-                        Network::of),
+                        IpNetwork::of),
                 new Clients(
                         options.flag("trestle.clients.plain-on-loopback"),
                         attempts(options),
@@ -93,14 +93,14 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
                 options.count(LIMITS + "attributes", 8, 1000),
                 options.count(LIMITS + "namespaces", 8, 1000),
                 options.count(LIMITS + "names", 16, 100_000),
-                options.duration(LIMITS + "authentication", SECOND, LONGEST_LOGIN),
-                options.count(LIMITS + "unauthenticated-per-address", 1, MANY),
-                options.count(LIMITS + "clients", 1, MANY),
-                options.count(LIMITS + "components", 1, MANY),
-                options.count(LIMITS + "sessions-per-user", 1, MANY),
-                options.count(LIMITS + "anonymous-sessions-per-address", 1, MANY),
+                options.duration(LIMITS + "authentication", SECOND, MAX_LOGIN_TIMEOUT),
+                options.count(LIMITS + "unauthenticated-per-address", 1, MAX_COUNT),
+                options.count(LIMITS + "clients", 1, MAX_COUNT),
+                options.count(LIMITS + "components", 1, MAX_COUNT),
+                options.count(LIMITS + "sessions-per-user", 1, MAX_COUNT),
+                options.count(LIMITS + "anonymous-sessions-per-address", 1, MAX_COUNT),
                 options.list(
-                        LIMITS + "reserved-networks", "a list of networks, such as [\"10.1.0.0/16\"]", Network::of));
+                        LIMITS + "reserved-networks", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of));
     }
 
     private static AttemptLimits attempts(Options options) throws ConfigurationException {
@@ -108,18 +108,18 @@ public record XmppConfig(List<Network> plainNetworks, Clients clients, Limits li
                 budget(options, LOGINS + "per-address", SECOND),
                 budget(options, LOGINS + "per-account-and-address", SECOND),
                 budget(options, LOGINS + "per-account", SECOND),
-                options.count(LOGINS + "remembered", 1000, MANY));
+                options.count(LOGINS + "remembered", 1000, MAX_COUNT));
     }
 
-    private static AnonymousLogins.Limits anonymous(Options options) throws ConfigurationException {
-        return new AnonymousLogins.Limits(
-                budget(options, ANONYMOUS + "per-address", SHORTEST_RECOVERY),
-                budget(options, ANONYMOUS + "per-node", SHORTEST_RECOVERY));
+    private static AnonymousLoginLimiter.Limits anonymous(Options options) throws ConfigurationException {
+        return new AnonymousLoginLimiter.Limits(
+                budget(options, ANONYMOUS + "per-address", MIN_RECOVERY),
+                budget(options, ANONYMOUS + "per-node", MIN_RECOVERY));
     }
 
-    private static Budget budget(Options options, String name, Duration shortest) throws ConfigurationException {
-        return new Budget(
-                options.count(name, 1, MANY), options.duration(name + "-recovery", shortest, LONGEST_RECOVERY));
+    private static FailureRate budget(Options options, String name, Duration shortest) throws ConfigurationException {
+        return new FailureRate(
+                options.count(name, 1, MAX_COUNT), options.duration(name + "-recovery", shortest, MAX_RECOVERY));
     }
 
     private static NameSource source(String word) {

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.cluster.ServiceSwitch;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.server.Elsewhere;
-import org.trestle.xmpp.server.Remaining;
+import org.trestle.xmpp.server.DrainProgress;
+import org.trestle.xmpp.server.RedirectTargets;
 
 /**
  * The interface through which commands inspect and control XMPP on this node. All methods may block and must not be
@@ -15,7 +15,7 @@ import org.trestle.xmpp.server.Remaining;
 public interface XmppControl extends ServiceSwitch {
 
     /** Starts XMPP if it is enabled, and keeps the node's certificates up to date from then on. */
-    void begin() throws ConsoleException;
+    void start() throws ConsoleException;
 
     /** Stops XMPP because the node is shutting down. */
     void close() throws ConsoleException;
@@ -39,7 +39,7 @@ public interface XmppControl extends ServiceSwitch {
     }
 
     /** Watches the source files of a domain's certificate for renewals. An empty list stops watching. */
-    default void follow(String domain, List<String> files) throws ConsoleException {
+    default void watchDomainFiles(String domain, List<String> files) throws ConsoleException {
         change(state().withDomainFiles(domain, files));
     }
 
@@ -54,34 +54,34 @@ public interface XmppControl extends ServiceSwitch {
     String drainedTo();
 
     /** Drains clients and call bridges to other nodes, a few at a time; null cancels the drain. */
-    void leave(@Nullable Elsewhere elsewhere) throws ConsoleException;
+    void evacuate(@Nullable RedirectTargets elsewhere) throws ConsoleException;
 
     /** Returns the streams that are still open on this node. */
-    Remaining remaining();
+    DrainProgress remaining();
 
     /** Returns the configured limit of sessions per user, which applies unless {@code xmpp max_sessions} is set. */
     int maxSessions();
 
     /** Returns the current status of XMPP on this node. */
-    Serving serving();
+    ServiceStatus status();
 
     /**
      * Returns the reasons, as complete sentences, why clients would reject this node's certificates; empty if there are
      * none.
      */
-    List<String> objections();
+    List<String> certificateProblems();
 
     /**
      * The status of XMPP on this node.
      *
      * @param running whether its ports are open
-     * @param words the text of the field {@code STATUS}
+     * @param statusText the text of the field {@code STATUS}
      * @param listening the addresses and interfaces that it listens on
      * @param keyFile the name of the key in use, as the operator gave it
      */
-    record Serving(
+    record ServiceStatus(
             boolean running,
-            String words,
+            String statusText,
             List<String> listening,
             String keyFile,
             String certificateFile,

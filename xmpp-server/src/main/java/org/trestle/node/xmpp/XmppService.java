@@ -14,20 +14,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
-import org.trestle.node.ports.Listening;
-import org.trestle.node.ports.Ports;
+import org.trestle.node.ports.ListenAddresses;
+import org.trestle.node.ports.PortCheck;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.xmpp.XmppControl.Serving;
+import org.trestle.node.xmpp.XmppControl.ServiceStatus;
 import org.trestle.xmpp.jid.DomainJid;
-import org.trestle.xmpp.server.Elsewhere;
-import org.trestle.xmpp.server.Online;
-import org.trestle.xmpp.server.Remaining;
+import org.trestle.xmpp.server.DrainProgress;
+import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.RedirectTargets;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stream.WebStreams;
@@ -39,56 +39,57 @@ import org.trestle.xmpp.xml.Element;
  */
 public final class XmppService {
     private static final Logger log = LoggerFactory.getLogger(XmppService.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final NodeConfig config;
-    private final Function<Listening, CompletionStage<XmppServer>> opener;
-    private volatile @Nullable XmppServer part;
+    private final Function<ListenAddresses, CompletionStage<XmppServer>> opener;
+    private volatile @Nullable XmppServer server;
     private volatile @Nullable String failure;
-    private volatile @Nullable String elsewhere;
-    private volatile @Nullable Elsewhere others;
+    private volatile @Nullable String redirectHost;
+    private volatile @Nullable RedirectTargets evacuationTargets;
 
-    public XmppService(NodeConfig config, Function<Listening, CompletionStage<XmppServer>> opener) {
+    public XmppService(NodeConfig config, Function<ListenAddresses, CompletionStage<XmppServer>> opener) {
         this.config = config;
         this.opener = opener;
     }
 
     /** Returns the ports that XMPP needs; none if it is disabled. */
-    public static List<Ports.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
+    public static List<PortCheck.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
         if (!state.enabled()) {
             return List.of();
         }
-        List<Ports.Port> ports = new ArrayList<>();
+        List<PortCheck.Port> ports = new ArrayList<>();
         for (InetAddress each : listening(config, state).addresses()) {
-            ports.add(new Ports.Port("clients", each, config.listen().client(), "trestle.listen.client"));
-            ports.add(new Ports.Port("components", each, config.listen().component(), "trestle.listen.component"));
+            ports.add(new PortCheck.Port("clients", each, config.listen().client(), "trestle.listen.client"));
+            ports.add(new PortCheck.Port("components", each, config.listen().component(), "trestle.listen.component"));
         }
         return ports;
     }
 
-    private static Listening listening(NodeConfig config, NodeState state) throws ConsoleException {
-        return Listening.of(state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen());
+    private static ListenAddresses listening(NodeConfig config, NodeState state) throws ConsoleException {
+        return ListenAddresses.of(
+                state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen());
     }
 
     boolean running() {
-        return part != null;
+        return server != null;
     }
 
     /** Returns the addresses on which XMPP listens with these settings. */
-    Listening listening(NodeState state) throws ConsoleException {
+    ListenAddresses listening(NodeState state) throws ConsoleException {
         return listening(config, state);
     }
 
     void start(NodeState state) throws ConsoleException {
-        if (part != null) {
+        if (server != null) {
             return;
         }
         try {
             XmppServer opened = await(opener.apply(listening(state)));
-            if (others != null) {
-                opened.leave(others);
+            if (evacuationTargets != null) {
+                opened.drainNode(evacuationTargets);
             }
-            part = opened;
+            server = opened;
             failure = null;
         } catch (ConsoleException refused) {
             failure = String.valueOf(refused.getMessage());
@@ -105,44 +106,44 @@ public final class XmppService {
      * down.
      */
     void stop(boolean withNode) throws ConsoleException {
-        XmppServer running = part;
+        XmppServer running = server;
         if (running != null) {
             try {
-                Await.done(running.handOver(), XmppServer.HANDOVER.plus(PATIENCE));
+                Await.done(running.handOver(), XmppServer.HANDOVER_TIMEOUT.plus(TIMEOUT));
             } catch (ConsoleException stalled) {
                 log.warn("stopping XMPP before all sessions were handed over: {}", stalled.getMessage());
             }
-            part = null;
-            elsewhere = null;
+            server = null;
+            redirectHost = null;
             await(withNode ? running.closeWithNode() : running.close());
             log.info("XMPP has stopped on this node");
         }
     }
 
     /** Redirects clients to another host until this is called with null or XMPP stops. */
-    void sendElsewhere(@Nullable String host) throws ConsoleException {
-        XmppServer running = part;
+    void redirectClients(@Nullable String host) throws ConsoleException {
+        XmppServer running = server;
         if (running == null) {
             throw new ConsoleException(
-                    Obstacle.CONFLICT, "XMPP is not running on this node, so there are no clients to redirect");
+                    ErrorCategory.CONFLICT, "XMPP is not running on this node, so there are no clients to redirect");
         }
-        elsewhere = host;
-        running.sendElsewhere(host);
+        redirectHost = host;
+        running.drainClients(host);
         awaitPorts();
     }
 
     /** Moves all streams to other nodes until this is called with null. This also applies if XMPP is started later. */
-    void leave(@Nullable Elsewhere there) {
-        others = there;
-        XmppServer running = part;
+    void evacuate(@Nullable RedirectTargets targets) {
+        evacuationTargets = targets;
+        XmppServer running = server;
         if (running != null) {
-            running.leave(there);
+            running.drainNode(targets);
         }
     }
 
     /** Waits until the ports are open or closed as the node's state requires. */
     void awaitPorts() throws ConsoleException {
-        XmppServer running = part;
+        XmppServer running = server;
         if (running != null) {
             await(running.updatePorts());
         }
@@ -150,13 +151,13 @@ public final class XmppService {
 
     /** Whether XMPP runs but refuses new clients. */
     public boolean refusesClients() {
-        XmppServer running = part;
+        XmppServer running = server;
         return running != null && !running.isReady();
     }
 
-    Remaining remaining() {
-        XmppServer running = part;
-        return running == null ? Remaining.NOTHING : running.remaining();
+    DrainProgress remaining() {
+        XmppServer running = server;
+        return running == null ? DrainProgress.NOTHING : running.remaining();
     }
 
     /**
@@ -164,25 +165,25 @@ public final class XmppService {
      * refuses clients.
      */
     public boolean adopt(Channel channel, InetSocketAddress peer) {
-        XmppServer running = part;
+        XmppServer running = server;
         return running != null && running.adopt(channel, peer);
     }
 
     /** Returns the entry point for WebSocket and BOSH clients, or null if XMPP is not running. */
     public @Nullable WebStreams web() {
-        XmppServer running = part;
+        XmppServer running = server;
         return running == null ? null : running.web();
     }
 
     /** Returns the connections on this node. */
-    public Stream<Online> online() {
-        XmppServer running = part;
+    public Stream<OnlineEndpoint> online() {
+        XmppServer running = server;
         return running == null ? Stream.empty() : running.online();
     }
 
     /** Returns the call bridges whose active connection is on this node. */
     public List<DomainJid> callBridges() {
-        XmppServer running = part;
+        XmppServer running = server;
         return running == null ? List.of() : running.callBridges();
     }
 
@@ -190,27 +191,27 @@ public final class XmppService {
      * Sends an IQ request from the server to a component on this node. Fails if XMPP is not running or the component
      * does not reply.
      */
-    public CompletionStage<Iq> ask(DomainJid component, Element content) {
-        XmppServer running = part;
+    public CompletionStage<Iq> sendIq(DomainJid component, Element content) {
+        XmppServer running = server;
         return running == null
                 ? CompletableFuture.failedFuture(new IllegalStateException("XMPP is not running on this node"))
                 : running.ask(component, content);
     }
 
     /** Returns the status that the {@code xmpp} command shows. */
-    Serving serving(NodeState state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
+    ServiceStatus status(NodeState state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
         List<String> listening =
                 state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen();
-        return new Serving(
+        return new ServiceStatus(
                 running(),
-                words(state, settings, quorum),
+                statusText(state, settings, quorum),
                 listening,
                 identity.keyFile(),
                 identity.certificateFile(),
                 identity.bundleFile());
     }
 
-    private String words(NodeState state, SharedSettings settings, BooleanSupplier quorum) {
+    private String statusText(NodeState state, SharedSettings settings, BooleanSupplier quorum) {
         String why = failure;
         if (!state.enabled()) {
             return "XMPP server not running (disabled; \"xmpp enable\" starts it)";
@@ -224,11 +225,11 @@ public final class XmppService {
         if (settings.domain() == null) {
             return "XMPP server running, but it has no domain yet: run \"xmpp domain <domain-name>\"";
         }
-        if (others != null) {
+        if (evacuationTargets != null) {
             return "XMPP server running, but this node is draining (\"trestle node drain off\" makes it "
                     + "accept clients again)";
         }
-        String host = elsewhere;
+        String host = redirectHost;
         return host == null
                 ? "XMPP server running"
                 : "XMPP server running, but clients are redirected to " + host
@@ -237,14 +238,14 @@ public final class XmppService {
 
     /** Returns the host to which clients are redirected, or null if this node accepts them. */
     @Nullable
-    String sentTo() {
-        return elsewhere;
+    String redirectedTo() {
+        return redirectHost;
     }
 
     private static <T> T await(CompletionStage<T> stage) throws ConsoleException {
-        return Await.part(
+        return Await.local(
                 stage,
-                PATIENCE,
-                "XMPP did not start or stop within " + PATIENCE.toSeconds() + " s; run \"xmpp restart\"");
+                TIMEOUT,
+                "XMPP did not start or stop within " + TIMEOUT.toSeconds() + " s; run \"xmpp restart\"");
     }
 }

@@ -5,13 +5,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.DuplicateFilter;
 import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Heard;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.WriteWatch;
+import org.trestle.xmpp.stream.WriteListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 
@@ -19,22 +19,22 @@ import org.trestle.xmpp.xml.Element;
  * One connection of a component. Both the active connection and standby connections may send. Stanzas must be from the
  * component's own domain, and those without a {@code to} address are for the server.
  */
-final class ComponentConnection extends Endpoint implements WriteWatch {
+final class ComponentConnection extends Endpoint implements WriteListener {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final String name;
     private final DomainJid domain;
     private final DomainJid server;
     private final Components components;
-    private final Unwritten unwritten = new Unwritten(memory());
-    private final Heard heard = new Heard(true);
-    private final Sequence sequence;
+    private final UnwrittenStanzas unwritten = new UnwrittenStanzas(memory());
+    private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
+    private final ComponentSequence sequence;
     private int pings;
 
     private boolean disconnected;
     private boolean finished;
-    private boolean left;
-    private boolean said;
+    private boolean removedFromDirectory;
+    private boolean closeAnnounced;
 
     /**
      * @param name the name of the call bridge
@@ -47,7 +47,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         this.domain = domain;
         this.server = server;
         this.components = components;
-        this.sequence = new Sequence(this, context().copies());
+        this.sequence = new ComponentSequence(this, context().replication());
         stream.watch(this);
     }
 
@@ -76,7 +76,7 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         }
         Jid from = stanza.from();
         if (from != null && !from.domain().equals(domain.domain())) {
-            context().meters().strayFrom();
+            context().meters().invalidFrom();
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + domain + " and cannot send as " + from));
@@ -88,11 +88,11 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
         if (addressed instanceof Iq iq
                 && iq.isRequest()
                 && server.equals(iq.to())
-                && Sequence.NAMESPACE.equals(iq.content().firstNamespace())) {
-            sequence.asked(iq);
+                && ComponentSequence.NAMESPACE.equals(iq.content().firstNamespace())) {
+            sequence.handleRequest(iq);
         } else {
             sequence.next();
-            context().switchboard().route(addressed, this);
+            context().router().route(addressed, this);
         }
     }
 
@@ -104,27 +104,27 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
     }
 
     @Override
-    public String sequence() {
+    public String sequenceId() {
         return sequence.name();
     }
 
     @Override
-    public void until(CompletionStage<?> written) {
-        sequence.until(written);
+    public void deferAckUntil(CompletionStage<?> written) {
+        sequence.deferAckUntil(written);
     }
 
     @Override
-    public int number() {
-        return context().copies().isOn() ? sequence.number() : 0;
+    public int sequenceNumber() {
+        return context().replication().hasStandby() ? sequence.number() : 0;
     }
 
     @Override
     public boolean isNew(String sender, int number) {
-        return heard.isNew(sender, number);
+        return duplicateFilter.isNew(sender, number);
     }
 
     @Override
-    protected boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
         if (!super.write(stanza, source, copy)) {
             return false;
         }
@@ -134,49 +134,49 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
 
     @Override
     protected long stateBytes() {
-        return heard.footprint();
+        return duplicateFilter.footprint();
     }
 
     @Override
-    public void skipped(Source source) {
+    public void skipped(StanzaSource source) {
         unwritten.skip(source);
-        context().switchboard().tellWritten();
+        context().router().sendReceipts();
     }
 
     @Override
     public void written(int stanzas) {
         unwritten.written(stanzas);
-        context().switchboard().tellWritten();
+        context().router().sendReceipts();
         finish();
     }
 
     @Override
-    public void over() {
+    public void connectionClosed() {
         disconnected = true;
         finish();
     }
 
     /** Reroutes the unwritten stanzas once nothing more can be written to the socket. */
     private void finish() {
-        if (!finished && (isClosed() || isParting()) && (disconnected || unwritten.isEmpty())) {
+        if (!finished && (isClosed() || isHalfClosed()) && (disconnected || unwritten.isEmpty())) {
             finished = true;
-            unwritten.drain((stanza, source) -> context().switchboard().unwritten(stanza, source, id()));
+            unwritten.drain((stanza, source) -> context().router().rerouteUnwritten(stanza, source, id()));
         }
-        sayOver();
+        announceClosed();
     }
 
     /** Called when every node has applied the removal of this connection from the directory. Thread-safe. */
-    void left() {
+    void removedFromDirectory() {
         onLoop(() -> {
-            left = true;
-            sayOver();
+            removedFromDirectory = true;
+            announceClosed();
         });
     }
 
-    private void sayOver() {
-        if (finished && left && !said) {
-            said = true;
-            context().switchboard().over(id());
+    private void announceClosed() {
+        if (finished && removedFromDirectory && !closeAnnounced) {
+            closeAnnounced = true;
+            context().router().componentConnectionClosed(id());
         }
     }
 
@@ -186,21 +186,21 @@ final class ComponentConnection extends Endpoint implements WriteWatch {
      */
     void leave(StreamError error) {
         onLoop(() -> {
-            part(error);
-            left = true;
+            closeGracefully(error);
+            removedFromDirectory = true;
             finish();
         });
     }
 
     @Override
-    protected void ask() {
+    protected void ping() {
         deliver(Iq.of(Iq.Type.GET, server, domain, "alive-" + ++pings, PING), null);
     }
 
     @Override
-    protected void gone() {
+    protected void onClosed() {
         if (!stream().endedByPeer()) {
-            context().switchboard().away(domain.domain());
+            context().router().componentDisconnected(domain.domain());
         }
         finish();
         components.ended(this);

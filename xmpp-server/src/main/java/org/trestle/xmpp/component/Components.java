@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.callbridge.Verdict;
+import org.trestle.auth.callbridge.HandshakeResult;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -20,9 +20,9 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.PendingUnbinds;
 import org.trestle.xmpp.session.SessionContext;
+import org.trestle.xmpp.stream.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.ComponentHost;
-import org.trestle.xmpp.stream.ComponentVerdict;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
@@ -42,8 +42,8 @@ public final class Components implements ComponentHost, AutoCloseable {
     private final Endpoints endpoints;
     private final PendingUnbinds unbinds;
     private final SessionContext context;
-    private final Subscription ofDirectory;
-    private final Subscription ofCallBridges;
+    private final Subscription directorySubscription;
+    private final Subscription revocationSubscription;
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger count = new AtomicInteger();
     private volatile boolean open = true;
@@ -59,13 +59,13 @@ public final class Components implements ComponentHost, AutoCloseable {
         this.endpoints = endpoints;
         this.unbinds = unbinds;
         this.context = context;
-        this.ofDirectory = cluster.directory().listen(new Directory.Listener() {
+        this.directorySubscription = cluster.directory().listen(new Directory.Listener() {
             @Override
             public void detached(Attachment attachment, Directory.Cause cause) {
-                lost(attachment, cause);
+                onDetached(attachment, cause);
             }
         });
-        this.ofCallBridges = names.callBridges().onRevoked(this::revoked);
+        this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
     }
 
     SessionContext context() {
@@ -83,19 +83,19 @@ public final class Components implements ComponentHost, AutoCloseable {
     }
 
     @Override
-    public LoginWatch logins() {
+    public LoginListener logins() {
         return context.logins().ofComponents();
     }
 
     @Override
-    public CompletionStage<ComponentVerdict> handshake(
+    public CompletionStage<ComponentHandshakeResult> handshake(
             XmppStream stream, String domain, String streamId, String digest) {
         if (!accepting()) {
             return refused(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has no cluster; connect to another node");
         }
         String name = names.name(domain);
         if (name == null) {
-            tell(
+            reportRefusal(
                     stream,
                     domain,
                     "unknown-domain",
@@ -103,35 +103,37 @@ public final class Components implements ComponentHost, AutoCloseable {
                             + String.join(", ", new TreeSet<>(names.domains().all())) + ")");
             return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
         }
-        Verdict verdict = names.callBridges().check(name, streamId, digest);
-        if (!(verdict instanceof Verdict.Accepted)) {
+        HandshakeResult verdict = names.callBridges().check(name, streamId, digest);
+        if (!(verdict instanceof HandshakeResult.Accepted)) {
             ClusterStatus status = cluster.status();
-            String words = verdict.words();
-            tell(
+            String explanation = verdict.description();
+            reportRefusal(
                     stream,
                     domain,
-                    verdict.word(),
-                    words + (words.endsWith(".") ? "" : ".") + " Nodes agree: " + status.votersUp() + "/"
+                    verdict.label(),
+                    explanation + (explanation.endsWith(".") ? "" : ".") + " Nodes agree: " + status.votersUp() + "/"
                             + status.voters() + ".");
             return refused(StreamError.Condition.NOT_AUTHORIZED, null);
         }
         if (cluster.directory().attachments(domain).size() >= MAX_CONNECTIONS) {
             String full = domain + " has " + MAX_CONNECTIONS + " connections, no more are allowed";
-            tell(stream, domain, "too-many-connections", full);
+            reportRefusal(stream, domain, "too-many-connections", full);
             return refused(StreamError.Condition.RESOURCE_CONSTRAINT, full);
         }
         return attach(stream, name, domain);
     }
 
-    private void tell(XmppStream stream, String domain, String cause, String words) {
-        logins().refused(stream.peer(), domain, cause, words);
+    private void reportRefusal(XmppStream stream, String domain, String cause, String explanation) {
+        logins().refused(stream.peer(), domain, cause, explanation);
     }
 
-    private static CompletionStage<ComponentVerdict> refused(StreamError.Condition condition, @Nullable String text) {
-        return CompletableFuture.completedFuture(new ComponentVerdict.Refused(new StreamError(condition, text, null)));
+    private static CompletionStage<ComponentHandshakeResult> refused(
+            StreamError.Condition condition, @Nullable String text) {
+        return CompletableFuture.completedFuture(
+                new ComponentHandshakeResult.Refused(new StreamError(condition, text, null)));
     }
 
-    private CompletionStage<ComponentVerdict> attach(XmppStream stream, String name, String domain) {
+    private CompletionStage<ComponentHandshakeResult> attach(XmppStream stream, String name, String domain) {
         byte[] bytes = new byte[8];
         random.nextBytes(bytes);
         String id = cluster.self() + "." + HexFormat.of().formatHex(bytes);
@@ -139,7 +141,7 @@ public final class Components implements ComponentHost, AutoCloseable {
         ComponentConnection connection = new ComponentConnection(id, name, DomainJid.of(domain), server, stream, this);
         endpoints.add(connection);
         count.incrementAndGet();
-        CompletableFuture<ComponentVerdict> result = new CompletableFuture<>();
+        CompletableFuture<ComponentHandshakeResult> result = new CompletableFuture<>();
         cluster.directory()
                 .attach(domain, id)
                 .whenComplete((attached, failed) ->
@@ -147,17 +149,17 @@ public final class Components implements ComponentHost, AutoCloseable {
         return result;
     }
 
-    private ComponentVerdict attached(ComponentConnection connection, boolean done) {
+    private ComponentHandshakeResult attached(ComponentConnection connection, boolean done) {
         if (done && !connection.isClosed()) {
             LOG.info(
                     "component={} peer={} connected",
                     connection.address(),
                     connection.stream().peer());
-            return new ComponentVerdict.Accepted(connection);
+            return new ComponentHandshakeResult.Accepted(connection);
         }
         connection.closed();
-        giveBack(connection);
-        return new ComponentVerdict.Refused(
+        detach(connection);
+        return new ComponentHandshakeResult.Refused(
                 StreamError.of(StreamError.Condition.INTERNAL_SERVER_ERROR, "the cluster did not answer; try again"));
     }
 
@@ -169,20 +171,20 @@ public final class Components implements ComponentHost, AutoCloseable {
                 "component={} peer={} disconnected",
                 connection.address(),
                 connection.stream().peer());
-        giveBack(connection);
+        detach(connection);
     }
 
-    private void giveBack(ComponentConnection connection) {
+    private void detach(ComponentConnection connection) {
         String domain = connection.address().domain();
-        unbinds.giveBack(
+        unbinds.unbind(
                 connection.id(),
                 () -> cluster.directory()
                         .detach(domain, connection.id())
-                        .thenCompose(done -> cluster.tables().everywhere())
-                        .thenRun(connection::left));
+                        .thenCompose(done -> cluster.tables().awaitAppliedEverywhere())
+                        .thenRun(connection::removedFromDirectory));
     }
 
-    private void lost(Attachment attachment, Directory.Cause cause) {
+    private void onDetached(Attachment attachment, Directory.Cause cause) {
         Endpoint endpoint = endpoints.get(attachment.connection());
         if (endpoint != null && cause != Directory.Cause.CLOSED) {
             endpoint.close(StreamError.of(
@@ -213,7 +215,7 @@ public final class Components implements ComponentHost, AutoCloseable {
     @Override
     public void close() {
         open = false;
-        ofDirectory.close();
-        ofCallBridges.close();
+        directorySubscription.close();
+        revocationSubscription.close();
     }
 }

@@ -20,12 +20,12 @@ public interface AdHocCommand {
         return true;
     }
 
-    /** Returns whether the authenticated {@code asker} may execute the command. This is checked again at each step. */
-    boolean permits(Jid asker);
+    /** Returns whether the authenticated {@code requester} may execute the command. This is checked again at each step. */
+    boolean permits(Jid requester);
 
     /**
      * Returns the first step: a form, or the result if no input is needed. A failed stage is reported as an internal
      * error.
      */
-    CompletionStage<AdHocStep> begin(Jid asker);
+    CompletionStage<AdHocStep> begin(Jid requester);
 }

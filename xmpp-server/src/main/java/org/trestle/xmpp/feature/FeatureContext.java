@@ -13,8 +13,8 @@ import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.session.StreamFeatures;
-import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -33,7 +33,7 @@ public interface FeatureContext {
     void disco(String namespace, Scope scope);
 
     /** Returns the service discovery information of the server and its accounts. */
-    Discovery discovery();
+    DiscoRegistry discovery();
 
     /** Registers an ad-hoc command (XEP-0050). */
     void command(AdHocCommand command);
@@ -54,7 +54,7 @@ public interface FeatureContext {
     void advertise(Stage stage, Supplier<@Nullable Element> feature);
 
     /** Registers the handler for IQ requests with this child element from clients that have not authenticated. */
-    void stranger(String name, String namespace, StrangerHandler handler);
+    void preAuthIq(String name, String namespace, PreAuthIqHandler handler);
 
     /** The stage of a stream at which a stream feature is offered. */
     enum Stage {
@@ -64,8 +64,8 @@ public interface FeatureContext {
         AFTER_LOGIN
     }
 
-    /** Marks accounts as belonging to services that other users depend on; see {@link StreamFeatures#isNeeded}. */
-    void needs(Predicate<BareJid> accounts);
+    /** Marks accounts as belonging to services that other users depend on; see {@link StreamFeatures#isInfrastructure}. */
+    void markEssential(Predicate<BareJid> accounts);
 
     /** Forbids in-band registration at these domains, because an account there carries rights. */
     void reserveDomains(Predicate<String> domains);
@@ -73,11 +73,11 @@ public interface FeatureContext {
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
     boolean isReserved(String domain);
 
-    /** See {@link StreamFeatures#isSoonMissed}. */
-    void missesSoon(Predicate<BareJid> accounts);
+    /** See {@link StreamFeatures#needsShortResumption}. */
+    void useShortResumption(Predicate<BareJid> accounts);
 
     /** Registers stanzas to send to each client before its resource binding result. Runs on the client's event loop. */
-    void welcome(Function<FullJid, List<Stanza>> words);
+    void beforeBindResult(Function<FullJid, List<Stanza>> stanzas);
 
     /** Closes the subscription when the server stops, after its streams have ended. */
     void untilClosed(Subscription subscription);
@@ -89,13 +89,13 @@ public interface FeatureContext {
     Product product();
 
     /** Returns the cluster, the local sessions, the limits, the timers and the meter registry. */
-    FeatureSite site();
+    FeatureServices services();
 
     /** Returns the hooks into stanza routing. */
     RouteHooks route();
 
     /** Returns the router for stanzas that the feature generates. It must not be used during installation. */
-    Switchboard switchboard();
+    StanzaRouter router();
 
     /**
      * Installs the presence rules. {@code inbound} receives subscriptions and probes from senders that are not local
@@ -115,13 +115,13 @@ public interface FeatureContext {
      * Registers a listener for a session's initial available presence and each later change. It runs on the session's
      * event loop.
      */
-    void available(Consumer<ClientSession> listener);
+    void onAvailable(Consumer<ClientSession> listener);
 
     /**
      * Registers the handler for IQ responses to the server itself whose ID starts with {@code prefix} and a hyphen. It
      * runs on the sender's event loop.
      */
-    void answers(String prefix, Consumer<Iq> handler);
+    void iqResponses(String prefix, Consumer<Iq> handler);
 
     /**
      * Registers a service that handles its own domains. If several services claim a domain, the first one installed
@@ -130,7 +130,7 @@ public interface FeatureContext {
     void serve(DomainService service);
 
     /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
-    void unreceived(UnreceivedMessages handler);
+    void undeliverable(UndeliverableMessageHandler handler);
 
     /** The name and version of this program. */
     record Product(String name, String version) {}

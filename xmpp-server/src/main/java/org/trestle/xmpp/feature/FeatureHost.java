@@ -22,9 +22,9 @@ import org.trestle.xmpp.route.LocalServices;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.session.StreamFeatures;
-import org.trestle.xmpp.session.Switchboard;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -39,50 +39,50 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
 
     private record Nonza(String name, String namespace) {}
 
-    private final FeatureSite site;
+    private final FeatureServices site;
     private final RouteHooks hooks;
-    private final Switchboard switchboard;
+    private final StanzaRouter router;
     private final Supplier<List<String>> components;
     private final Product product;
-    private final IqTable requests;
+    private final IqDispatcher requests;
     private @Nullable PresenceRules rules;
     private InboundPresence inbound = (presence, account, sender) -> false;
     private final List<Consumer<ClientSession>> available = new ArrayList<>();
     private final Map<Nonza, Consumer<ClientSession>> nonzas = new HashMap<>();
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
-    private final List<UnreceivedMessages> unreceived = new ArrayList<>();
+    private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
     private final ServedDomains services = new ServedDomains();
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
-    private final Discovery discovery = new Discovery();
+    private final DiscoRegistry discovery = new DiscoRegistry();
     private volatile Predicate<String> reserved = domain -> false;
-    private final StreamOffers offers = new StreamOffers();
+    private final StreamContributions offers = new StreamContributions();
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
 
     /** Installs the features in order. */
     public FeatureHost(
             List<Feature> features,
-            FeatureSite site,
+            FeatureServices site,
             RouteHooks hooks,
-            Switchboard switchboard,
+            StanzaRouter router,
             Supplier<List<String>> components,
             Product product) {
         this.site = site;
         this.hooks = hooks;
-        this.switchboard = switchboard;
+        this.router = router;
         this.components = components;
         this.product = product;
-        this.requests = new IqTable(switchboard);
+        this.requests = new IqDispatcher(router);
         for (Feature feature : features) {
             feature.install(this);
         }
     }
 
     @Override
-    public void server(Iq iq, @Nullable Source asker) {
+    public void server(Iq iq, @Nullable StanzaSource requester) {
         if (iq.isRequest()) {
-            requests.dispatch(iq, Scope.SERVER, asker);
+            requests.dispatch(iq, Scope.SERVER, requester);
             return;
         }
         int hyphen = iq.id().indexOf('-');
@@ -94,7 +94,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
 
     /** To a sender that may not see its presence, an account responds as if it did not exist. */
     @Override
-    public void account(Iq iq, BareJid account, @Nullable Source asker) {
+    public void account(Iq iq, BareJid account, @Nullable StanzaSource requester) {
         Jid from = iq.from();
         if (!iq.isRequest() || from == null) {
             return;
@@ -102,12 +102,12 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         Scope scope = from.bare().equals(account)
                 ? Scope.ACCOUNT
                 : rules().isSubscriber(account, from) ? Scope.SUBSCRIBER : Scope.STRANGER;
-        requests.dispatch(iq, scope, asker);
+        requests.dispatch(iq, scope, requester);
     }
 
     @Override
-    public boolean presence(Presence presence, BareJid account, @Nullable Source sender) {
-        return inbound.take(presence, account, sender);
+    public boolean presence(Presence presence, BareJid account, @Nullable StanzaSource sender) {
+        return inbound.handle(presence, account, sender);
     }
 
     /** Returns the presence rules. */
@@ -116,13 +116,13 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         if (chosen == null) {
             throw new IllegalStateException("no feature has installed presence rules");
         }
-        return new HookedPresence(chosen, hooks, switchboard, available);
+        return new HookedPresence(chosen, hooks, router, available);
     }
 
     @Override
-    public boolean unreceived(Message message, BareJid account, @Nullable Source sender) {
-        for (UnreceivedMessages handler : unreceived) {
-            if (handler.take(message, account, sender)) {
+    public boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender) {
+        for (UndeliverableMessageHandler handler : unreceived) {
+            if (handler.handle(message, account, sender)) {
                 return true;
             }
         }
@@ -160,7 +160,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public Discovery discovery() {
+    public DiscoRegistry discovery() {
         return discovery;
     }
 
@@ -175,17 +175,17 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public void stranger(String name, String namespace, StrangerHandler handler) {
-        offers.stranger(name, namespace, handler);
+    public void preAuthIq(String name, String namespace, PreAuthIqHandler handler) {
+        offers.preAuthIq(name, namespace, handler);
     }
 
     @Override
-    public @Nullable CompletionStage<Stanza> stranger(String domain, Iq request, InetAddress peer) {
-        return offers.stranger(domain, request, peer);
+    public @Nullable CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer) {
+        return offers.preAuthIq(domain, request, peer);
     }
 
     @Override
-    public void needs(Predicate<BareJid> accounts) {
+    public void markEssential(Predicate<BareJid> accounts) {
         offers.needs(accounts);
     }
 
@@ -200,28 +200,28 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public void missesSoon(Predicate<BareJid> accounts) {
+    public void useShortResumption(Predicate<BareJid> accounts) {
         offers.missesSoon(accounts);
     }
 
     @Override
-    public boolean isSoonMissed(BareJid account) {
-        return offers.isSoonMissed(account);
+    public boolean needsShortResumption(BareJid account) {
+        return offers.needsShortResumption(account);
     }
 
     @Override
-    public boolean isNeeded(BareJid account) {
-        return offers.isNeeded(account);
+    public boolean isInfrastructure(BareJid account) {
+        return offers.isInfrastructure(account);
     }
 
     @Override
-    public void welcome(Function<FullJid, List<Stanza>> words) {
-        offers.welcome(words);
+    public void beforeBindResult(Function<FullJid, List<Stanza>> stanzas) {
+        offers.beforeBindResult(stanzas);
     }
 
     @Override
-    public List<Stanza> welcome(FullJid newcomer) {
-        return offers.welcome(newcomer);
+    public List<Stanza> beforeBindResult(FullJid jid) {
+        return offers.beforeBindResult(jid);
     }
 
     @Override
@@ -246,7 +246,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public FeatureSite site() {
+    public FeatureServices services() {
         return site;
     }
 
@@ -256,8 +256,8 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public Switchboard switchboard() {
-        return switchboard;
+    public StanzaRouter router() {
+        return router;
     }
 
     @Override
@@ -275,12 +275,12 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public void available(Consumer<ClientSession> listener) {
+    public void onAvailable(Consumer<ClientSession> listener) {
         available.add(listener);
     }
 
     @Override
-    public void answers(String prefix, Consumer<Iq> handler) {
+    public void iqResponses(String prefix, Consumer<Iq> handler) {
         answers.put(prefix, handler);
     }
 
@@ -295,7 +295,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     @Override
-    public void unreceived(UnreceivedMessages handler) {
+    public void undeliverable(UndeliverableMessageHandler handler) {
         unreceived.add(handler);
     }
 

@@ -7,7 +7,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
@@ -15,20 +15,20 @@ import org.trestle.xmpp.stanza.Presence;
  * like any other stanza, and listeners are notified of available sessions.
  */
 record HookedPresence(
-        PresenceRules rules, RouteHooks hooks, Switchboard switchboard, List<Consumer<ClientSession>> listeners)
+        PresenceRules rules, RouteHooks hooks, StanzaRouter switchboard, List<Consumer<ClientSession>> listeners)
         implements PresenceRules {
 
     @Override
-    public void announced(ClientSession session, Presence presence, boolean initial) {
-        rules.announced(session, presence, initial);
+    public void broadcast(ClientSession session, Presence presence, boolean initial) {
+        rules.broadcast(session, presence, initial);
         if (presence.type() == Presence.Type.AVAILABLE) {
             listeners.forEach(listener -> listener.accept(session));
         }
     }
 
     @Override
-    public void returned(ClientSession session) {
-        rules.returned(session);
+    public void migrated(ClientSession session) {
+        rules.migrated(session);
         if (session.presence() != null) {
             listeners.forEach(listener -> listener.accept(session));
         }
@@ -36,7 +36,7 @@ record HookedPresence(
 
     @Override
     public void subscription(ClientSession session, Presence sent) {
-        if (hooks.screened(sent, session) == null) {
+        if (hooks.applyFilters(sent, session) == null) {
             rules.subscription(session, sent);
         } else {
             switchboard.route(sent, session);

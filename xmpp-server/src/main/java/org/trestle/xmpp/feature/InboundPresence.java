@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 
 /** Handles subscriptions and probes that components and other servers send to accounts (RFC 6121 3, 4.3.2). */
@@ -15,5 +15,5 @@ public interface InboundPresence {
      * @param account may not exist
      * @return false if the presence should be delivered unchanged to the account's available resources
      */
-    boolean take(Presence presence, BareJid account, @Nullable Source sender);
+    boolean handle(Presence presence, BareJid account, @Nullable StanzaSource sender);
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** The domains that features serve. Read-only after installation. */
@@ -31,7 +31,7 @@ final class ServedDomains implements DomainService {
     }
 
     @Override
-    public void take(Stanza stanza, Jid to, @Nullable Source source) {
-        of(to.domain()).take(stanza, to, source);
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        of(to.domain()).handle(stanza, to, source);
     }
 }

@@ -36,11 +36,11 @@ public record Field(
         TEXT_PRIVATE,
         TEXT_SINGLE;
 
-        private final String word = name().toLowerCase(Locale.ROOT).replace('_', '-');
+        private final String typeName = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
         /** Returns the value of the {@code type} attribute. */
-        public String word() {
-            return word;
+        public String typeName() {
+            return typeName;
         }
     }
 
@@ -63,18 +63,18 @@ public record Field(
     }
 
     /** Returns a copy that is marked as required. */
-    public Field must() {
+    public Field asRequired() {
         return new Field(var, kind, label, true, values, options);
     }
 
     /** Returns a copy with these options. */
-    public Field from(List<Option> choices) {
+    public Field withOptions(List<Option> choices) {
         return new Field(var, kind, label, required, values, choices);
     }
 
     Element element() {
         Element.Builder field = Element.of("field", DataForm.NAMESPACE)
-                .attribute("type", kind == null ? null : kind.word())
+                .attribute("type", kind == null ? null : kind.typeName())
                 .attribute("var", var)
                 .attribute("label", label);
         if (required) {

@@ -8,7 +8,7 @@ public final class FullJid implements Jid {
     private final BareJid bareJid;
     private final String resource;
     private final String text;
-    private volatile byte @Nullable [] written;
+    private volatile byte @Nullable [] encoded;
 
     FullJid(BareJid bareJid, String resource) {
         this.bareJid = bareJid;
@@ -25,11 +25,11 @@ public final class FullJid implements Jid {
     }
 
     /** Returns the cached encoding of this JID for the stanza writer. The array is shared and must not be modified. */
-    public byte[] written(Function<String, byte[]> how) {
-        byte[] known = written;
+    public byte[] encoded(Function<String, byte[]> encoder) {
+        byte[] known = encoded;
         if (known == null) {
-            known = how.apply(text);
-            written = known;
+            known = encoder.apply(text);
+            encoded = known;
         }
         return known;
     }

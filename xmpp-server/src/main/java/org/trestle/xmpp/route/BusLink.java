@@ -10,7 +10,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.LocalDomains;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -42,7 +42,7 @@ final class BusLink {
      * the link is briefly down. A stanza for a component is not, because another connection of the component may be
      * able to take it immediately.
      */
-    boolean send(NodeId node, Recipient recipient, @Nullable String endpoint, Transit transit) {
+    boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope transit) {
         if (!admits(node, transit)) {
             return false;
         }
@@ -50,11 +50,11 @@ final class BusLink {
         ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, carried(recipient, endpoint, transit));
         Jid to = stanza.to();
         boolean isForSession = to != null && domains.test(to.domain());
-        return sent(node, transit, isForSession ? bus.sendOrKeep(node, frame) : bus.send(node, frame));
+        return sent(node, transit, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
     }
 
     /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
-    boolean admits(NodeId node, Transit transit) {
+    boolean admits(NodeId node, Envelope transit) {
         int size = transit.stanza().footprint();
         Priority sender = transit.priority();
         boolean signaling =
@@ -62,25 +62,25 @@ final class BusLink {
         return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
     }
 
-    private static Frame.Carried carried(Recipient recipient, @Nullable String endpoint, Transit transit) {
-        String session = transit.stanza() instanceof Presence || transit.number() != 0 ? transit.session() : "";
-        return new Frame.Carried(
+    private static Frame.RoutedStanza carried(RecipientMode recipient, @Nullable String endpoint, Envelope transit) {
+        String session = transit.stanza() instanceof Presence || transit.sequenceNumber() != 0 ? transit.session() : "";
+        return new Frame.RoutedStanza(
                 recipient,
                 transit.hops(),
                 endpoint,
                 session,
-                transit.number(),
+                transit.sequenceNumber(),
                 transit.stanza(),
                 transit.source() == null ? null : transit.priority());
     }
 
-    private boolean sent(NodeId node, Transit transit, NodeBus.Verdict verdict) {
-        if (verdict == NodeBus.Verdict.UNREACHABLE) {
+    private boolean sent(NodeId node, Envelope transit, NodeBus.SendResult verdict) {
+        if (verdict == NodeBus.SendResult.UNREACHABLE) {
             return false;
         }
         meters.count(transit.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
-        Source source = transit.source();
-        if (verdict == NodeBus.Verdict.CONGESTED && source != null) {
+        StanzaSource source = transit.source();
+        if (verdict == NodeBus.SendResult.CONGESTED && source != null) {
             Congestion congestion = new Congestion(node);
             source.hold(congestion);
             bus.onWritable(node, () -> source.release(congestion));
@@ -94,40 +94,40 @@ final class BusLink {
     }
 
     /**
-     * Sends a stanza that {@link ComponentWays} tracks to a component connection. It is buffered while the link is
+     * Sends a stanza that {@link ComponentResendQueue} tracks to a component connection. It is buffered while the link is
      * down.
      */
-    boolean send(Attachment to, Transit transit, long way, int number) {
-        Frame.Carried carried = carried(Recipient.ONLY, to.connection(), transit);
-        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(way, number, carried));
-        return sent(to.node(), transit, bus.sendOrKeep(to.node(), frame));
+    boolean send(Attachment to, Envelope transit, long queueId, int number) {
+        Frame.RoutedStanza carried = carried(RecipientMode.ONLY, to.connection(), transit);
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, carried));
+        return sent(to.node(), transit, bus.sendOrQueue(to.node(), frame));
     }
 
     /** Sends delivery receipts and flushes the link. */
-    void written(NodeId node, Frame.Written written) {
-        bus.sendOrKeep(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, written));
+    void sendReceipts(NodeId node, Frame.Written sendReceipts) {
+        bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, sendReceipts));
         bus.flush(node);
     }
 
     /** Sends a control frame, which is buffered while the link is down. */
-    void say(NodeId node, ByteBuf frame) {
-        bus.sendOrKeep(node, frame);
+    void sendControl(NodeId node, ByteBuf frame) {
+        bus.sendOrQueue(node, frame);
     }
 
-    /** Stores a stanza in the bus, which passes it to {@link Returns} when this node is serving. */
-    boolean keep(Frame.Carried carried) {
-        return bus.keep(FrameCodec.encode(ByteBufAllocator.DEFAULT, carried));
+    /** Stores a stanza in the bus, which passes it to {@link ReturnedStanzaHandler} when this node is serving. */
+    boolean keepUntilServing(Frame.RoutedStanza carried) {
+        return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, carried));
     }
 
     /**
      * Sends a flow control frame. Losing one is harmless: a paused sender resumes after a timeout (see
      * {@code Endpoint}), and a sender that was not paused is asked again.
      */
-    void flow(NodeId node, Frame.Flow flow) {
+    void flow(NodeId node, Frame.FlowControl flow) {
         bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));
     }
 
-    void seen(NodeId node, Frame.Seen seen) {
+    void seen(NodeId node, Frame.PresenceSeen seen) {
         bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, seen));
     }
 }

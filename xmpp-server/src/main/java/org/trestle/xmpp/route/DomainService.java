@@ -2,7 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** A feature that serves domains of its own, such as multi-user chat. */
@@ -15,7 +15,7 @@ public interface DomainService {
         }
 
         @Override
-        public void take(Stanza stanza, Jid to, @Nullable Source source) {}
+        public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {}
     };
 
     /** Returns whether this service handles the canonical {@code domain}. Thread-safe. */
@@ -25,5 +25,5 @@ public interface DomainService {
      * Handles a stanza for one of the service's domains, on the sender's event loop. {@code source} is null for the
      * server's own stanzas.
      */
-    void take(Stanza stanza, Jid to, @Nullable Source source);
+    void handle(Stanza stanza, Jid to, @Nullable StanzaSource source);
 }

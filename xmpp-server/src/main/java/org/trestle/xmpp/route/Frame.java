@@ -13,14 +13,14 @@ sealed interface Frame {
      * A routed stanza.
      *
      * @param hops how often it has already been forwarded or rerouted
-     * @param endpoint the session or connection that it is for; null with {@link Recipient#ADDRESS}
+     * @param endpoint the session or connection that it is for; null with {@link RecipientMode#ADDRESS}
      * @param session the sender's session ID, for presence and numbered stanzas; otherwise empty
      * @param number the sender's sequence number for duplicate detection, or 0 if there is none
      * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
      *     releases
      */
-    record Carried(
-            Recipient recipient,
+    record RoutedStanza(
+            RecipientMode recipient,
             int hops,
             @Nullable String endpoint,
             String session,
@@ -28,7 +28,13 @@ sealed interface Frame {
             Stanza stanza,
             @Nullable Priority sender)
             implements Frame {
-        Carried(Recipient recipient, int hops, @Nullable String endpoint, String session, int number, Stanza stanza) {
+        RoutedStanza(
+                RecipientMode recipient,
+                int hops,
+                @Nullable String endpoint,
+                String session,
+                int number,
+                Stanza stanza) {
             this(recipient, hops, endpoint, session, number, stanza, null);
         }
     }
@@ -36,26 +42,26 @@ sealed interface Frame {
     /**
      * A stanza for one component connection, for which the sending node wants a delivery receipt.
      *
-     * @param way the ID of its queue in the sender's {@link ComponentWays}
+     * @param queueId the ID of its queue in the sender's {@link ComponentResendQueue}
      * @param number its position in that queue, starting at 1
      */
-    record Tracked(long way, int number, Carried carried) implements Frame {}
+    record Tracked(long queueId, int number, RoutedStanza routed) implements Frame {}
 
     /** Delivery receipts: for each queue ID, the highest number that was written to the component's socket. */
-    record Written(Map<Long, Integer> ways) implements Frame {}
+    record Written(Map<Long, Integer> numbersByQueue) implements Frame {}
 
     /** A component connection has closed. Stanzas without an earlier {@link Written} receipt were not delivered. */
-    record Over(String connection) implements Frame {}
+    record ConnectionClosed(String connection) implements Frame {}
 
     /** A component has lost a connection and may reconnect. */
-    record Away(String domain) implements Frame {}
+    record ComponentDisconnected(String domain) implements Frame {}
 
     /** Pauses ({@code on} is false) or resumes reading from {@code source}, on behalf of {@code holder}. */
-    record Flow(boolean on, Jid source, String holder) implements Frame {}
+    record FlowControl(boolean on, Jid source, String holder) implements Frame {}
 
     /**
      * The component address {@code to} was sent available or unavailable presence of {@code from}. Sent to the nodes
      * with other connections of that component.
      */
-    record Seen(boolean available, Sender from, Jid to) implements Frame {}
+    record PresenceSeen(boolean available, PresenceOrigin from, Jid to) implements Frame {}
 }

@@ -2,7 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -18,10 +18,10 @@ public interface LocalServices {
     DomainService domains();
 
     /** Handles an IQ addressed to a local domain (RFC 6121 8.3, RFC 6120 10.5.2). */
-    void server(Iq iq, @Nullable Source asker);
+    void server(Iq iq, @Nullable StanzaSource requester);
 
     /** Handles an IQ addressed to a bare JID, on behalf of that account (RFC 6121 8.5.2.1.3). */
-    void account(Iq iq, BareJid account, @Nullable Source asker);
+    void account(Iq iq, BareJid account, @Nullable StanzaSource requester);
 
     /**
      * Handles a subscription stanza (RFC 6121 3) or a probe (4.3.2) for an account from a sender that is not a local
@@ -29,7 +29,7 @@ public interface LocalServices {
      *
      * @return false if no feature handled it, so that it goes to the available resources
      */
-    boolean presence(Presence presence, BareJid account, @Nullable Source sender);
+    boolean presence(Presence presence, BareJid account, @Nullable StanzaSource sender);
 
     /**
      * Handles a normal or chat message that no resource can receive now (RFC 6121 8.5.2.2.1, 8.5.4). The account may
@@ -37,5 +37,5 @@ public interface LocalServices {
      *
      * @return false if no feature accepted it, so that the sender gets an error
      */
-    boolean unreceived(Message message, BareJid account, @Nullable Source sender);
+    boolean undeliverable(Message message, BareJid account, @Nullable StanzaSource sender);
 }

@@ -21,9 +21,9 @@ final class PresenceLedger {
      * @param audience see {@link org.trestle.xmpp.session.Endpoint#audience}
      * @param to the address to which the presence was sent
      */
-    record Told(String audience, Jid to) {}
+    record Watcher(String audience, Jid to) {}
 
-    private record Heard(Sender from, Jid to) {
+    private record ReceivedPresence(PresenceOrigin from, Jid to) {
         /** Returns the heap of this entry in both maps. Short addresses are shared with their sessions. */
         int footprint() {
             int chars = from.jid().toString().length() + to.toString().length();
@@ -38,27 +38,27 @@ final class PresenceLedger {
     /** A sender with fewer entries than this is admitted with the next higher priority. */
     private static final int FEW_ENTRIES = 4;
 
-    private final Map<Sender, Set<Told>> told = new ConcurrentHashMap<>();
-    private final Map<String, Set<Heard>> heard = new ConcurrentHashMap<>();
-    private final int most;
+    private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
+    private final Map<String, Set<ReceivedPresence>> receivedByAudience = new ConcurrentHashMap<>();
+    private final int maxPerAudience;
     private final Budget budget;
 
-    /** @param most the maximum number of entries per audience */
-    PresenceLedger(int most, Budget budget) {
+    /** @param maxPerAudience the maximum number of entries per audience */
+    PresenceLedger(int maxPerAudience, Budget budget) {
         this.budget = budget;
-        this.most = most;
+        this.maxPerAudience = maxPerAudience;
     }
 
     /** Returns whether the entry exists or has room. Anonymous senders with several entries may fill half of an audience. */
-    boolean admits(Sender from, Told receiver, Priority sender) {
-        Heard entry = new Heard(from, receiver.to);
-        Set<Heard> had = heard.getOrDefault(receiver.audience, Set.of());
-        if (had.contains(entry)) {
+    boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
+        if (existing.contains(entry)) {
             return true;
         }
         Priority priority =
                 !hasFew(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
-        if (had.size() >= (priority == Priority.ANONYMOUS ? most / 2 : most)) {
+        if (existing.size() >= (priority == Priority.ANONYMOUS ? maxPerAudience / 2 : maxPerAudience)) {
             return false;
         }
         boolean admitted = budget.admits(entry.footprint(), priority);
@@ -68,50 +68,50 @@ final class PresenceLedger {
         return admitted;
     }
 
-    boolean hasFew(Sender from) {
-        return told.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
+    boolean hasFew(PresenceOrigin from) {
+        return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
     }
 
     /** Returns false when the entry is not {@linkplain #admits admitted}. */
-    boolean add(Sender from, Told receiver, Priority sender) {
+    boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
         if (!admits(from, receiver, sender)) {
             return false;
         }
-        Heard entry = new Heard(from, receiver.to);
-        heard.compute(receiver.audience, (audience, entries) -> {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.compute(receiver.audience, (audience, entries) -> {
             if (entries == null || !entries.contains(entry)) {
                 budget.acquire(entry.footprint());
             }
             return with(entries, entry);
         });
-        told.compute(from, (same, receivers) -> with(receivers, receiver));
+        watchersBySender.compute(from, (same, receivers) -> with(receivers, receiver));
         return true;
     }
 
     /** Removes an entry and returns whether it existed. */
-    boolean remove(Sender from, Told receiver) {
-        removeHeard(from, receiver);
-        Set<Told> receivers = told.get(from);
+    boolean remove(PresenceOrigin from, Watcher receiver) {
+        removeReceived(from, receiver);
+        Set<Watcher> receivers = watchersBySender.get(from);
         boolean was = receivers != null && receivers.contains(receiver);
-        told.computeIfPresent(from, (sender, all) -> without(all, receiver));
+        watchersBySender.computeIfPresent(from, (sender, all) -> without(all, receiver));
         return was;
     }
 
     /** Removes and returns all recipients of this sender's presence. */
-    Set<Told> end(Sender from) {
-        Set<Told> receivers = told.remove(from);
+    Set<Watcher> removeSender(PresenceOrigin from) {
+        Set<Watcher> receivers = watchersBySender.remove(from);
         if (receivers == null) {
             return Set.of();
         }
-        for (Told receiver : receivers) {
-            removeHeard(from, receiver);
+        for (Watcher receiver : receivers) {
+            removeReceived(from, receiver);
         }
         return receivers;
     }
 
-    private void removeHeard(Sender from, Told receiver) {
-        Heard entry = new Heard(from, receiver.to);
-        heard.computeIfPresent(receiver.audience, (audience, entries) -> {
+    private void removeReceived(PresenceOrigin from, Watcher receiver) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.computeIfPresent(receiver.audience, (audience, entries) -> {
             if (entries.contains(entry)) {
                 budget.release(entry.footprint());
             }
@@ -120,50 +120,50 @@ final class PresenceLedger {
     }
 
     /** Removes all entries of an audience. */
-    void forget(String audience) {
-        Set<Heard> entries = heard.remove(audience);
+    void removeAudience(String audience) {
+        Set<ReceivedPresence> entries = receivedByAudience.remove(audience);
         if (entries != null) {
-            for (Heard entry : entries) {
+            for (ReceivedPresence entry : entries) {
                 budget.release(entry.footprint());
-                told.computeIfPresent(
-                        entry.from, (sender, receivers) -> without(receivers, new Told(audience, entry.to)));
+                watchersBySender.computeIfPresent(
+                        entry.from, (sender, receivers) -> without(receivers, new Watcher(audience, entry.to)));
             }
         }
     }
 
     /** Returns whether presence delivered to the audience may have gone unrecorded for lack of room. */
     boolean isFull(String audience) {
-        Set<Heard> entries = heard.get(audience);
-        return (entries != null && entries.size() >= most) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
     }
 
-    boolean contains(Sender from, Told receiver) {
-        Set<Told> receivers = told.get(from);
+    boolean contains(PresenceOrigin from, Watcher receiver) {
+        Set<Watcher> receivers = watchersBySender.get(from);
         return receivers != null && receivers.contains(receiver);
     }
 
     /** Returns whether the audience has the presence of any session of this address. */
     boolean knows(String audience, Jid from) {
-        Set<Heard> entries = heard.get(audience);
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         return entries != null
                 && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
     }
 
     /** Returns all senders, so that those of a disconnected component can be found. */
-    Set<Sender> senders() {
-        return told.keySet();
+    Set<PresenceOrigin> senders() {
+        return watchersBySender.keySet();
     }
 
     /** Passes each entry of an audience to the callback. */
-    void each(String audience, BiConsumer<Sender, Jid> fromAndTo) {
-        Set<Heard> entries = heard.get(audience);
+    void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         if (entries != null) {
             entries.forEach(entry -> fromAndTo.accept(entry.from, entry.to));
         }
     }
 
     int size() {
-        return told.size();
+        return watchersBySender.size();
     }
 
     private static <T> Set<T> with(@Nullable Set<T> set, T entry) {

@@ -5,10 +5,10 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 
 /** A sender on another node, which is paused and resumed with flow control frames. */
-final class RemoteSource implements Source {
+final class RemoteSource implements StanzaSource {
     private final BusLink link;
     private final NodeId node;
     private final Jid address;
@@ -17,7 +17,7 @@ final class RemoteSource implements Source {
     private final @Nullable Receipt receipt;
 
     /** Identifies a tracked stanza in its sender's queue, and holds the object that sends the receipt. */
-    record Receipt(Receipts receipts, long way, int number) {}
+    record Receipt(ComponentReceipts receipts, long queueId, int number) {}
 
     /**
      * @param session the sender's session ID, or empty if it has none or it is unknown
@@ -33,14 +33,14 @@ final class RemoteSource implements Source {
     }
 
     /** Returns whether the sender's node resends the stanza to another connection unless it gets a receipt. */
-    static boolean caresFor(Transit transit) {
+    static boolean isTrackedBySender(Envelope transit) {
         return transit.source() instanceof RemoteSource remote && remote.receipt != null;
     }
 
     @Override
     public void written() {
         if (receipt != null) {
-            receipt.receipts.written(node, receipt.way, receipt.number);
+            receipt.receipts.written(node, receipt.queueId, receipt.number);
         }
     }
 
@@ -55,12 +55,12 @@ final class RemoteSource implements Source {
 
     @Override
     public void hold(Object holder) {
-        link.flow(node, new Frame.Flow(false, address, name(holder)));
+        link.flow(node, new Frame.FlowControl(false, address, name(holder)));
     }
 
     @Override
     public void release(Object holder) {
-        link.flow(node, new Frame.Flow(true, address, name(holder)));
+        link.flow(node, new Frame.FlowControl(true, address, name(holder)));
     }
 
     private static String name(Object holder) {

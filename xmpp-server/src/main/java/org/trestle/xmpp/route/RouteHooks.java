@@ -2,7 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -20,30 +20,30 @@ public final class RouteHooks {
      * filtered.
      */
     @FunctionalInterface
-    public interface Screen {
+    public interface Filter {
         /** Returns null to let the stanza pass. {@code source} is null for the server's own stanzas. */
         @Nullable
-        Refusal screen(Stanza stanza, @Nullable Source source);
+        Refusal filter(Stanza stanza, @Nullable StanzaSource source);
     }
 
     /** The decision to block a stanza. {@code error} is returned to its sender, or is null to drop it silently. */
     public record Refusal(@Nullable StanzaError error) {}
 
     /** The second stage, which assigns the account's stanza ID (XEP-0359) to a message. */
-    public interface Stamp {
+    public interface Stamper {
         /**
          * Removes the elements that only the server may add from a client's or component's message for this account.
          */
-        Message cleaned(Message message, BareJid account);
+        Message sanitized(Message message, BareJid account);
 
         /**
          * Adds a stanza ID to a message that several resources, or a later session, may see. A message is stamped only
          * once.
          */
-        Message marked(Message message, BareJid account);
+        Message stamped(Message message, BareJid account);
 
-        /** Like {@link #marked}, but a message that its sender sends again with the same sequence number gets the same ID. */
-        Message markedRepeatably(Message message, BareJid account, String sequence, int number);
+        /** Like {@link #stamped}, but a message that its sender sends again with the same sequence number gets the same ID. */
+        Message stampedDeterministically(Message message, BareJid account, String sequence, int number);
     }
 
     /**
@@ -51,7 +51,7 @@ public final class RouteHooks {
      * {@link org.trestle.xmpp.session.Availability}).
      */
     @FunctionalInterface
-    public interface Copies {
+    public interface CarbonBuilder {
         /** Returns the payload of the carbon copy, or null if this message is not copied. */
         @Nullable
         Payload copy(Message message, Direction direction);
@@ -65,64 +65,64 @@ public final class RouteHooks {
         RECEIVED
     }
 
-    private @Nullable Screen screen;
-    private @Nullable Stamp stamp;
-    private @Nullable Copies copies;
+    private @Nullable Filter filter;
+    private @Nullable Stamper stamp;
+    private @Nullable CarbonBuilder carbons;
 
     /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
-    public void screen(Screen hook) {
-        Screen before = screen;
-        screen = before == null
+    public void filter(Filter hook) {
+        Filter before = filter;
+        filter = before == null
                 ? hook
                 : (stanza, source) -> {
-                    Refusal refusal = before.screen(stanza, source);
-                    return refusal == null ? hook.screen(stanza, source) : refusal;
+                    Refusal refusal = before.filter(stanza, source);
+                    return refusal == null ? hook.filter(stanza, source) : refusal;
                 };
     }
 
     /** @throws IllegalStateException if another feature has already set this hook */
-    public void stamp(Stamp hook) {
-        free(stamp);
+    public void stamp(Stamper hook) {
+        requireUnset(stamp);
         stamp = hook;
     }
 
-    public void copies(Copies hook) {
-        free(copies);
-        copies = hook;
+    public void carbons(CarbonBuilder hook) {
+        requireUnset(carbons);
+        carbons = hook;
     }
 
-    private static void free(@Nullable Object hook) {
+    private static void requireUnset(@Nullable Object hook) {
         if (hook != null) {
             throw new IllegalStateException("another feature has already set this routing hook");
         }
     }
 
     /** Applies the filters, for callers that deliver without the router. Returns null if the stanza may pass. */
-    public @Nullable Refusal screened(Stanza stanza, @Nullable Source source) {
-        Screen hook = screen;
-        return hook == null ? null : hook.screen(stanza, source);
+    public @Nullable Refusal applyFilters(Stanza stanza, @Nullable StanzaSource source) {
+        Filter hook = filter;
+        return hook == null ? null : hook.filter(stanza, source);
     }
 
-    Message cleaned(Message message, BareJid account) {
-        Stamp hook = stamp;
-        return hook == null ? message : hook.cleaned(message, account);
+    Message sanitized(Message message, BareJid account) {
+        Stamper hook = stamp;
+        return hook == null ? message : hook.sanitized(message, account);
     }
 
-    Message marked(Message message, BareJid account) {
-        Stamp hook = stamp;
-        return hook == null ? message : hook.marked(message, account);
+    Message stamped(Message message, BareJid account) {
+        Stamper hook = stamp;
+        return hook == null ? message : hook.stamped(message, account);
     }
 
     /** Stamps a message that is stored, so that the store recognizes a duplicate after a failover. */
-    Message markedForStorage(Message message, BareJid account, Transit transit) {
-        Stamp hook = stamp;
-        return hook == null || transit.number() == 0
-                ? marked(message, account)
-                : hook.markedRepeatably(message, account, transit.session(), transit.number());
+    Message stampedForStorage(Message message, BareJid account, Envelope transit) {
+        Stamper hook = stamp;
+        return hook == null || transit.sequenceNumber() == 0
+                ? stamped(message, account)
+                : hook.stampedDeterministically(message, account, transit.session(), transit.sequenceNumber());
     }
 
     @Nullable
-    Copies copies() {
-        return copies;
+    CarbonBuilder carbons() {
+        return carbons;
     }
 }

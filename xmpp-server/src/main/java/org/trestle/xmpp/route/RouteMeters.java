@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 /** The counters of the router. All are created in advance, so that counting allocates nothing. */
 final class RouteMeters {
     private final Map<RouteOutcome, Counter> outcomes = new EnumMap<>(RouteOutcome.class);
-    private final Map<Drop, Counter> drops = new EnumMap<>(Drop.class);
+    private final Map<StanzaDropReason, Counter> drops = new EnumMap<>(StanzaDropReason.class);
     private final Map<StanzaError.Condition, Counter> bounces = new EnumMap<>(StanzaError.Condition.class);
     private final Counter untracked;
     private final Counter announced;
@@ -20,7 +20,7 @@ final class RouteMeters {
         for (RouteOutcome outcome : RouteOutcome.values()) {
             outcomes.put(outcome, registry.counter("xmpp.route", "outcome", tag(outcome)));
         }
-        for (Drop drop : Drop.values()) {
+        for (StanzaDropReason drop : StanzaDropReason.values()) {
             drops.put(drop, registry.counter("xmpp.route.dropped", "why", tag(drop)));
         }
         for (StanzaError.Condition condition : StanzaError.Condition.values()) {
@@ -39,7 +39,7 @@ final class RouteMeters {
         counter(outcomes, outcome).increment();
     }
 
-    void dropped(Drop why) {
+    void dropped(StanzaDropReason why) {
         count(RouteOutcome.DROPPED);
         counter(drops, why).increment();
     }

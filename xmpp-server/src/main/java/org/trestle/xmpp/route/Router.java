@@ -18,9 +18,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.PeerPriorities;
-import org.trestle.xmpp.session.SessionCopy;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.SessionReplica;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -32,37 +32,37 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
  * loop, takes no locks, and does not parse payloads.
  */
-public final class Router implements Switchboard {
+public final class Router implements StanzaRouter {
     private final Directory directory;
     private final LocalDomains domains;
-    private final DomainServers servers;
+    private final DomainClassifier domainClassifier;
     private final LocalServices services;
     private final PeerPriorities priorities;
     private final RouteMeters meters;
-    private final Bounces bounces;
+    private final StanzaBouncer bounces;
     private final NodeBus bus;
     private final BusLink link;
-    private final PresenceWatch watch;
-    private final RemoteHolds holds;
-    private final Delivery delivery;
-    private final AccountRules accounts;
-    private final ComponentRoutes components;
+    private final PresenceTracker presenceTracker;
+    private final RemoteBackpressure holds;
+    private final StanzaDispatcher delivery;
+    private final BareJidRouting accounts;
+    private final ComponentRouter components;
     private final RouteHooks hooks;
-    private final CopyRules copies;
-    private final Undelivered undelivered;
-    private final Returns returns;
-    private final Waiting waiting;
-    private volatile BiPredicate<NodeId, ByteBuf> others = (node, frame) -> false;
+    private final CarbonRouting carbons;
+    private final UndeliveredStanzaPolicy undelivered;
+    private final ReturnedStanzaHandler returns;
+    private final FailoverBuffer failoverBuffer;
+    private volatile BiPredicate<NodeId, ByteBuf> frameInterceptor = (node, frame) -> false;
     private final Subscription subscription;
-    private final Subscription ofWaiting;
+    private final Subscription bufferSubscription;
 
     /**
-     * Offers every frame from another node to {@code taker} first, which returns whether it has consumed the frame.
+     * Offers every frame from another node to {@code interceptor} first, which returns whether it has consumed the frame.
      * Must be called before the first frame arrives.
      */
-    public void frames(BiPredicate<NodeId, ByteBuf> taker) {
-        others = taker;
-        bus.receiveLast((node, frame) -> last(node, frame));
+    public void interceptFrames(BiPredicate<NodeId, ByteBuf> interceptor) {
+        frameInterceptor = interceptor;
+        bus.receiveLate((node, frame) -> receivedFromLostNode(node, frame));
     }
 
     /** Creates the router and starts receiving frames from other nodes. */
@@ -72,153 +72,157 @@ public final class Router implements Switchboard {
         hooks = parts.hooks();
         priorities = parts.priorities();
         services = parts.services();
-        servers = new DomainServers(domains, directory, parts.isComponent(), services.domains()::serves);
+        domainClassifier = new DomainClassifier(domains, directory, parts.isComponent(), services.domains()::serves);
         meters = new RouteMeters(parts.registry());
-        bounces = new Bounces((reply, source) -> decide(new Transit(reply, source, 0), null), meters);
+        bounces = new StanzaBouncer((reply, source) -> dispatch(new Envelope(reply, source, 0), null), meters);
         link = new BusLink(parts.cluster().bus(), domains, meters);
-        watch = new PresenceWatch(parts, link, meters);
-        holds = new RemoteHolds(parts);
-        waiting = new Waiting(
-                directory, parts.cluster().bus(), parts.memory(), parts.endpoints()::isExpected, new Waiting.Then() {
+        presenceTracker = new PresenceTracker(parts, link, meters);
+        holds = new RemoteBackpressure(parts);
+        failoverBuffer = new FailoverBuffer(
+                directory,
+                parts.cluster().bus(),
+                parts.memory(),
+                parts.endpoints()::isExpected,
+                new FailoverBuffer.Listener() {
                     @Override
-                    public void deliver(Binding to, Recipient recipient, Transit transit) {
+                    public void deliver(Binding to, RecipientMode recipient, Envelope transit) {
                         if (!delivery.to(to, recipient, transit)) {
                             ended(to.session(), recipient, transit);
                         }
                     }
 
                     @Override
-                    public void ended(String session, Recipient recipient, Transit transit) {
-                        delivery.lost(session, recipient, transit);
+                    public void ended(String session, RecipientMode recipient, Envelope transit) {
+                        delivery.endpointEnded(session, recipient, transit);
                     }
                 });
-        delivery = new Delivery(parts, waiting, link, watch, bounces, meters, this::decide);
-        copies = new CopyRules(directory, hooks, delivery);
-        accounts = new AccountRules(directory, delivery, copies, hooks, services, bounces, meters);
-        watch.announceWith((endpoint, unavailable) -> {
-            if (hooks.screened(unavailable, null) == null) {
-                delivery.hand(endpoint, Recipient.EACH, new Transit(unavailable, null, 0));
+        delivery = new StanzaDispatcher(parts, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
+        carbons = new CarbonRouting(directory, hooks, delivery);
+        accounts = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
+        presenceTracker.announceWith((endpoint, unavailable) -> {
+            if (hooks.applyFilters(unavailable, null) == null) {
+                delivery.deliverLocally(endpoint, RecipientMode.EACH, new Envelope(unavailable, null, 0));
             }
         });
-        undelivered = new Undelivered(directory, bounces, meters);
-        components = new ComponentRoutes(parts, link, delivery, bounces, meters, this::unknown);
-        returns = new Returns(
-                directory, domains, delivery, undelivered, bounces, meters, this::decide, components::isOwn);
-        subscription = directory.listen(watch);
-        ofWaiting = directory.listen(waiting);
-        parts.endpoints().onRemoved(watch::removed);
+        undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
+        components = new ComponentRouter(parts, link, delivery, bounces, meters, this::handleUnknownOutcome);
+        returns = new ReturnedStanzaHandler(
+                directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
+        subscription = directory.listen(presenceTracker);
+        bufferSubscription = directory.listen(failoverBuffer);
+        parts.endpoints().onRemoved(presenceTracker::removed);
         bus = parts.cluster().bus();
-        bus.giveBack(returns::returned);
+        bus.onReturned(returns::returned);
         bus.receive(this::received);
     }
 
     @Override
-    public void route(Stanza stanza, @Nullable Source source) {
-        RouteHooks.Refusal refusal = hooks.screened(stanza, source);
+    public void route(Stanza stanza, @Nullable StanzaSource source) {
+        RouteHooks.Refusal refusal = hooks.applyFilters(stanza, source);
         if (refusal != null) {
-            refused(Transit.of(stanza, source), refusal);
+            refused(Envelope.of(stanza, source), refusal);
         } else if (stanza instanceof Message message) {
             message(message, source);
         } else {
-            decide(Transit.of(stanza, source), null);
+            dispatch(Envelope.of(stanza, source), null);
         }
     }
 
     @Override
-    public void tellWritten() {
-        components.tellWritten();
+    public void sendReceipts() {
+        components.sendReceipts();
     }
 
     @Override
-    public void unwritten(Stanza stanza, Source source, String connection) {
-        components.unwritten(stanza, source, connection);
+    public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
+        components.rerouteUnwritten(stanza, source, connection);
     }
 
     @Override
-    public void away(String domain) {
-        components.away(domain);
+    public void componentDisconnected(String domain) {
+        components.componentDisconnected(domain);
     }
 
     @Override
-    public void over(String connection) {
-        components.over(connection);
+    public void componentConnectionClosed(String connection) {
+        components.connectionClosed(connection);
     }
 
     @Override
-    public void arrived(Binding here) {
-        waiting.arrived(here);
+    public void sessionArrived(Binding routeToLocalDomain) {
+        failoverBuffer.arrived(routeToLocalDomain);
     }
 
     @Override
-    public Set<SessionCopy.Present> presentTo(ClientSession session) {
-        return watch.presentTo(session);
+    public Set<SessionReplica.PresenceSender> presenceSenders(ClientSession session) {
+        return presenceTracker.presenceSenders(session);
     }
 
     @Override
-    public void present(ClientSession session, Set<SessionCopy.Present> known) {
-        watch.present(session, known);
+    public void restorePresenceSenders(ClientSession session, Set<SessionReplica.PresenceSender> known) {
+        presenceTracker.restorePresenceSenders(session, known);
     }
 
     @Override
-    public boolean later(Message message) {
-        return link.keep(new Frame.Carried(Recipient.ADDRESS, 0, null, "", 0, message));
+    public boolean routeWhenServing(Message message) {
+        return link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ADDRESS, 0, null, "", 0, message));
     }
 
     @Override
-    public void later(String session, Stanza stanza, String sender, int number) {
-        if (!link.keep(new Frame.Carried(Recipient.ONLY, 0, session, sender, number, stanza))) {
-            meters.dropped(Drop.FRAME);
+    public void routeWhenServing(String session, Stanza stanza, String sender, int number) {
+        if (!link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ONLY, 0, session, sender, number, stanza))) {
+            meters.dropped(StanzaDropReason.FRAME);
         }
     }
 
     @Override
-    public void undelivered(Stanza stanza, boolean copy, Instant at, long position, String session) {
+    public void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session) {
         if (!(stanza instanceof Message message)) {
-            undelivered.other(stanza);
-        } else if (undelivered.isElsewhere(message, copy, position, session)) {
-            meters.dropped(Drop.ELSEWHERE);
+            undelivered.bounceOrDrop(stanza);
+        } else if (undelivered.isDeliveredToOtherResource(message, copy, position, session)) {
+            meters.dropped(StanzaDropReason.ELSEWHERE);
         } else {
             // The hop count is 1 because the message was already stamped and carbon-copied when it was first routed.
-            decide(new Transit(undelivered.delayed(message, at), null, 1), session);
+            dispatch(new Envelope(undelivered.withDelayStamp(message, at), null, 1), session);
         }
     }
 
     /** Handles a stanza that a component may or may not have received. */
-    private void unknown(Transit transit) {
-        returns.ofComponent(transit.stanza());
+    private void handleUnknownOutcome(Envelope transit) {
+        returns.handleUnknownComponentOutcome(transit.stanza());
     }
 
-    private void refused(Transit transit, RouteHooks.Refusal refusal) {
+    private void refused(Envelope transit, RouteHooks.Refusal refusal) {
         StanzaError error = refusal.error();
         if (error == null) {
-            meters.dropped(Drop.SCREENED);
+            meters.dropped(StanzaDropReason.SCREENED);
         } else {
             bounces.bounce(transit.asSent(), error);
         }
     }
 
     /** Routes a message. The server's own messages, which have no source, get no stanza ID here and no sent carbons. */
-    private void message(Message message, @Nullable Source source) {
+    private void message(Message message, @Nullable StanzaSource source) {
         Jid to = receiver(message);
-        DomainServer server = servers.of(to.domain());
-        Message marked = message;
-        BareJid account = source == null || server != DomainServer.ACCOUNTS ? null : account(to);
+        DomainKind server = domainClassifier.of(to.domain());
+        Message stamped = message;
+        BareJid account = source == null || server != DomainKind.ACCOUNTS ? null : account(to);
         if (account != null) {
-            marked = hooks.cleaned(message, account);
+            stamped = hooks.sanitized(message, account);
             if (directory.bindings(account.toString()).size() > 1) {
-                marked = hooks.marked(marked, account);
+                stamped = hooks.stamped(stamped, account);
             }
         }
-        Transit transit = Transit.of(marked, source);
-        decide(server, to, transit, null);
+        Envelope transit = Envelope.of(stamped, source);
+        dispatch(server, to, transit, null);
         if (source instanceof ClientSession session) {
-            copies.sent(session.address(), message, transit);
+            carbons.sent(session.address(), message, transit);
         }
     }
 
     private static @Nullable BareJid account(Jid to) {
-        if (to instanceof FullJid full) {
-            return full.bareJid();
+        if (to instanceof FullJid routeToFullJid) {
+            return routeToFullJid.bareJid();
         }
         return to instanceof BareJid bare ? bare : null;
     }
@@ -231,19 +235,19 @@ public final class Router implements Switchboard {
         return to;
     }
 
-    /** @param without an endpoint that was found to be closed, although the directory may still list it */
-    private void decide(Transit transit, @Nullable String without) {
+    /** @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it */
+    private void dispatch(Envelope transit, @Nullable String excludedEndpoint) {
         Jid to = receiver(transit.stanza());
-        decide(servers.of(to.domain()), to, transit, without);
+        dispatch(domainClassifier.of(to.domain()), to, transit, excludedEndpoint);
     }
 
-    private void decide(DomainServer server, Jid to, Transit transit, @Nullable String without) {
+    private void dispatch(DomainKind server, Jid to, Envelope transit, @Nullable String excludedEndpoint) {
         switch (server) {
-            case ACCOUNTS -> here(to, transit, without);
-            case COMPONENT -> components.take(to.domain(), transit, without);
+            case ACCOUNTS -> routeToLocalDomain(to, transit, excludedEndpoint);
+            case COMPONENT -> components.route(to.domain(), transit, excludedEndpoint);
             case SERVICE -> {
                 meters.count(RouteOutcome.SERVED);
-                services.domains().take(transit.stanza(), to, transit.source());
+                services.domains().handle(transit.stanza(), to, transit.source());
             }
             case ANOTHER_SERVER ->
                 bounces.bounce(
@@ -253,34 +257,34 @@ public final class Router implements Switchboard {
         }
     }
 
-    private void here(Jid to, Transit transit, @Nullable String without) {
-        if (to instanceof FullJid full) {
-            full(full, transit, without);
+    private void routeToLocalDomain(Jid to, Envelope transit, @Nullable String excludedEndpoint) {
+        if (to instanceof FullJid routeToFullJid) {
+            routeToFullJid(routeToFullJid, transit, excludedEndpoint);
         } else if (to instanceof BareJid account) {
-            account(account, transit, without);
+            account(account, transit, excludedEndpoint);
         } else {
             domain((DomainJid) to, transit);
         }
     }
 
     /** RFC 6121 8.5.3. */
-    private void full(FullJid to, Transit transit, @Nullable String without) {
-        if (transit.stanza() instanceof Presence presence && AccountRules.isSubscription(presence.type())) {
-            account(to.bareJid(), transit, without);
+    private void routeToFullJid(FullJid to, Envelope transit, @Nullable String excludedEndpoint) {
+        if (transit.stanza() instanceof Presence presence && BareJidRouting.isSubscription(presence.type())) {
+            account(to.bareJid(), transit, excludedEndpoint);
             return;
         }
         Binding binding = directory.binding(to.bareJid().toString(), to.resource());
-        if (binding == null || binding.session().equals(without)) {
-            absent(to, transit, without);
-        } else if (!delivery.to(binding, Recipient.ADDRESS, transit)) {
+        if (binding == null || binding.session().equals(excludedEndpoint)) {
+            routeToUnboundResource(to, transit, excludedEndpoint);
+        } else if (!delivery.to(binding, RecipientMode.ADDRESS, transit)) {
             if (delivery.isHere(binding.node())) {
-                absent(to, transit, binding.session());
+                routeToUnboundResource(to, transit, binding.session());
             } else {
-                bounces.bounce(transit.stanza(), Bounces.NODE_UNREACHABLE);
+                bounces.bounce(transit.stanza(), StanzaBouncer.NODE_UNREACHABLE);
             }
         } else if (transit.stanza() instanceof Message message) {
             String receiver = binding.session();
-            copies.received(
+            carbons.received(
                     to.bareJid(), message, transit, other -> other.session().equals(receiver));
         }
     }
@@ -289,22 +293,22 @@ public final class Router implements Switchboard {
      * Handles a stanza for a resource that is not bound (RFC 6121 8.5.3.2). A chat message goes to the account,
      * presence is dropped, and anything else is bounced.
      */
-    private void absent(FullJid to, Transit transit, @Nullable String without) {
+    private void routeToUnboundResource(FullJid to, Envelope transit, @Nullable String excludedEndpoint) {
         Stanza stanza = transit.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
-            accounts.message(to.bareJid(), message, transit, without);
+            accounts.message(to.bareJid(), message, transit, excludedEndpoint);
         } else if (stanza instanceof Presence) {
-            meters.dropped(Drop.PRESENCE_TO_NOBODY);
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
-            bounces.bounce(stanza, Bounces.SERVICE_UNAVAILABLE);
+            bounces.bounce(stanza, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
     }
 
     /** RFC 6121 8.5.2. */
-    private void account(BareJid to, Transit transit, @Nullable String without) {
+    private void account(BareJid to, Envelope transit, @Nullable String excludedEndpoint) {
         Stanza stanza = transit.stanza();
         if (stanza instanceof Message message) {
-            accounts.message(to, message, transit, without);
+            accounts.message(to, message, transit, excludedEndpoint);
         } else if (stanza instanceof Presence presence) {
             accounts.presence(to, presence, transit);
         } else {
@@ -314,15 +318,15 @@ public final class Router implements Switchboard {
     }
 
     /** RFC 6121 8.3 and 8.4: the server itself. */
-    private void domain(DomainJid to, Transit transit) {
+    private void domain(DomainJid to, Envelope transit) {
         Stanza stanza = transit.stanza();
         if (stanza instanceof Iq iq && (to.resource() == null || !iq.isRequest())) {
             meters.count(RouteOutcome.SERVED);
             services.server(iq, transit.source());
         } else if (stanza instanceof Presence) {
-            meters.dropped(Drop.PRESENCE_TO_NOBODY);
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
-            bounces.bounce(stanza, Bounces.SERVICE_UNAVAILABLE);
+            bounces.bounce(stanza, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
     }
 
@@ -330,11 +334,11 @@ public final class Router implements Switchboard {
      * Handles the last frames of a lost node. Stanzas among them are dropped, because they were returned to that node
      * or will be resent by its clients.
      */
-    private void last(NodeId node, ByteBuf bytes) {
-        if (!others.test(node, bytes)) {
+    private void receivedFromLostNode(NodeId node, ByteBuf bytes) {
+        if (!frameInterceptor.test(node, bytes)) {
             Frame frame = decoded(bytes);
-            if (frame != null && !components.hear(frame)) {
-                meters.dropped(Drop.FRAME);
+            if (frame != null && !components.handleControlFrame(frame)) {
+                meters.dropped(StanzaDropReason.FRAME);
             }
         }
     }
@@ -343,42 +347,43 @@ public final class Router implements Switchboard {
         try {
             return FrameCodec.decode(bytes);
         } catch (IllegalArgumentException malformed) {
-            meters.dropped(Drop.FRAME);
+            meters.dropped(StanzaDropReason.FRAME);
             return null;
         }
     }
 
     private void received(NodeId node, ByteBuf bytes) {
-        if (others.test(node, bytes)) {
+        if (frameInterceptor.test(node, bytes)) {
             return;
         }
         Frame frame = decoded(bytes);
-        if (frame == null || components.hear(frame)) {
+        if (frame == null || components.handleControlFrame(frame)) {
             return;
         }
-        if (frame instanceof Frame.Carried carried) {
+        if (frame instanceof Frame.RoutedStanza carried) {
             carried(node, carried, null);
         } else if (frame instanceof Frame.Tracked tracked) {
-            carried(node, tracked.carried(), components.receipt(tracked));
-        } else if (frame instanceof Frame.Flow flow) {
+            carried(node, tracked.routed(), components.receipt(tracked));
+        } else if (frame instanceof Frame.FlowControl flow) {
             holds.flow(node, flow);
-        } else if (frame instanceof Frame.Seen seen) {
-            watch.seen(seen);
+        } else if (frame instanceof Frame.PresenceSeen seen) {
+            presenceTracker.seen(seen);
         }
     }
 
-    private void carried(NodeId node, Frame.Carried carried, RemoteSource.@Nullable Receipt receipt) {
+    private void carried(NodeId node, Frame.RoutedStanza carried, RemoteSource.@Nullable Receipt receipt) {
         Stanza stanza = carried.stanza();
-        Source source = new RemoteSource(link, node, sourceOf(stanza), carried.session(), priorityOf(carried), receipt);
-        Transit transit = new Transit(stanza, source, carried.hops() + 1, carried.session(), carried.number());
-        if (carried.recipient() == Recipient.ADDRESS) {
-            decide(transit, null);
+        StanzaSource source =
+                new RemoteSource(link, node, sourceOf(stanza), carried.session(), priorityOf(carried), receipt);
+        Envelope transit = new Envelope(stanza, source, carried.hops() + 1, carried.session(), carried.number());
+        if (carried.recipient() == RecipientMode.ADDRESS) {
+            dispatch(transit, null);
         } else {
             delivery.arrived(carried.endpoint(), carried.recipient(), transit);
         }
     }
 
-    private Priority priorityOf(Frame.Carried carried) {
+    private Priority priorityOf(Frame.RoutedStanza carried) {
         Priority sender = carried.sender() == null ? priorities.ofUnknownSender(carried.stanza()) : carried.sender();
         return sender == null ? Priority.RESERVED : sender;
     }
@@ -394,12 +399,12 @@ public final class Router implements Switchboard {
 
     /** Returns whether an audience on this node has the presence of an address. For tests and the console. */
     public boolean isRemembered(String audience, Jid from) {
-        return watch.isRemembered(audience, from);
+        return presenceTracker.isRemembered(audience, from);
     }
 
     /** Called about once a second. */
     public void tick() {
-        watch.makeSure();
+        presenceTracker.verifySenders();
         components.tick();
     }
 
@@ -408,9 +413,9 @@ public final class Router implements Switchboard {
      * frames.
      */
     public void close() {
-        bus.giveBack(null);
+        bus.onReturned(null);
         subscription.close();
         components.close();
-        ofWaiting.close();
+        bufferSubscription.close();
     }
 }

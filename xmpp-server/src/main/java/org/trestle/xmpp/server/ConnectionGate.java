@@ -23,16 +23,16 @@ final class ConnectionGate {
     record Listeners(List<StreamServer> clients, List<StreamServer> components, WebStreams web) {}
 
     private final Cluster cluster;
-    private final Evacuation evacuation;
+    private final StreamDrainer drainer;
     private final Listeners listeners;
     private final Timers timers;
     private final TaskMonitor monitor;
     private final Object lock = new Object();
     private boolean retryScheduled;
 
-    ConnectionGate(Cluster cluster, Evacuation evacuation, Listeners listeners, Timers timers, TaskMonitor monitor) {
+    ConnectionGate(Cluster cluster, StreamDrainer drainer, Listeners listeners, Timers timers, TaskMonitor monitor) {
         this.cluster = cluster;
-        this.evacuation = evacuation;
+        this.drainer = drainer;
         this.listeners = listeners;
         this.timers = timers;
         this.monitor = monitor;
@@ -40,7 +40,7 @@ final class ConnectionGate {
 
     /** Whether this node wants new clients. */
     boolean acceptsClients() {
-        return cluster.serving() && evacuation.acceptsClients();
+        return cluster.serving() && drainer.acceptsClients();
     }
 
     /** Whether this node wants new clients, and its client ports are open. */
@@ -52,7 +52,7 @@ final class ConnectionGate {
     CompletionStage<Void> update() {
         synchronized (lock) {
             boolean clients = acceptsClients();
-            boolean components = cluster.serving() && evacuation.acceptsComponents();
+            boolean components = cluster.serving() && drainer.acceptsComponents();
             listeners.web().accept(clients);
             List<CompletableFuture<Void>> changes = new ArrayList<>();
             listeners.clients().forEach(port -> changes.add(XmppServer.accept(port, "clients", clients)));

@@ -15,15 +15,15 @@ import org.trestle.xmpp.feature.extdisco.ExtDiscoFeature;
 import org.trestle.xmpp.feature.hostmeta.HostMetaFeature;
 import org.trestle.xmpp.feature.jitsi.JitsiFeature;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
-import org.trestle.xmpp.feature.jitsi.avmoderation.AvModeration;
-import org.trestle.xmpp.feature.jitsi.breakout.Breakout;
-import org.trestle.xmpp.feature.jitsi.endconference.EndConference;
-import org.trestle.xmpp.feature.jitsi.filesharing.FileSharing;
-import org.trestle.xmpp.feature.jitsi.lobby.Lobby;
-import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadata;
-import org.trestle.xmpp.feature.jitsi.permissions.Permissions;
-import org.trestle.xmpp.feature.jitsi.polls.Polls;
-import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStats;
+import org.trestle.xmpp.feature.jitsi.avmoderation.AvModerationService;
+import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
+import org.trestle.xmpp.feature.jitsi.endconference.EndConferenceService;
+import org.trestle.xmpp.feature.jitsi.filesharing.FileSharingService;
+import org.trestle.xmpp.feature.jitsi.lobby.LobbyService;
+import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
+import org.trestle.xmpp.feature.jitsi.polls.PollService;
+import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStatsService;
 import org.trestle.xmpp.feature.last.LastFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
@@ -80,17 +80,17 @@ public final class Features {
 
     /** Returns the services that accompany Jitsi Meet rooms. Their meeting rules apply in this order. */
     private static List<JitsiService> jitsi() {
-        RoomMetadata metadata = new RoomMetadata();
-        Breakout breakout = new Breakout();
+        RoomMetadataService metadata = new RoomMetadataService();
+        BreakoutService breakout = new BreakoutService();
         return List.of(
                 metadata,
-                new Lobby(metadata, breakout),
-                new AvModeration(metadata),
-                new EndConference(),
-                new Permissions(),
-                new FileSharing(),
-                new Polls(),
-                new SpeakerStats(),
+                new LobbyService(metadata, breakout),
+                new AvModerationService(metadata),
+                new EndConferenceService(),
+                new PermissionsService(),
+                new FileSharingService(),
+                new PollService(),
+                new SpeakerStatsService(),
                 breakout);
     }
 

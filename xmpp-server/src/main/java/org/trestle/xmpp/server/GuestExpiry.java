@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.accounts.Guests;
+import org.trestle.auth.accounts.ExpiringAccounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.budget.TaskMonitor;
@@ -24,37 +24,38 @@ final class GuestExpiry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GuestExpiry.class);
 
     /** How long the other nodes wait for the leader. */
-    static final Duration PATIENCE = Duration.ofSeconds(3);
+    static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
 
     /** How often the leader removes orphaned rows, which were written while their account was being deleted. */
-    static final Duration SWEEP = Duration.ofMinutes(10);
+    static final Duration SWEEP_INTERVAL = Duration.ofMinutes(10);
 
     private final Cluster cluster;
-    private final Guests guests;
+    private final ExpiringAccounts guests;
     private final Timers timers;
     private final TaskMonitor monitor;
     private final Counter removed;
     private final MeterRegistry registry;
     private final Gauge gauge;
     private final AtomicBoolean sweeping = new AtomicBoolean();
-    private volatile long swept;
+    private volatile long sweptAtNanos;
 
     GuestExpiry(Cluster cluster, Timers timers, MeterRegistry registry) {
         this.cluster = cluster;
-        this.guests = new Guests(cluster.tables());
+        this.guests = new ExpiringAccounts(cluster.tables());
         this.timers = timers;
         this.registry = registry;
         this.monitor = new TaskMonitor("guest-expiry", registry);
-        this.swept = timers.nanos();
+        this.sweptAtNanos = timers.nanos();
         this.removed = registry.counter("xmpp.guests.removed");
-        this.gauge = Gauge.builder("xmpp.guests", guests, Guests::size).register(registry);
+        this.gauge =
+                Gauge.builder("xmpp.guests", guests, ExpiringAccounts::size).register(registry);
     }
 
     /** Called about once a second. It checks only the guest that expires next. */
     void tick() {
-        ended();
-        if (timers.nanos() - swept >= SWEEP.toNanos()) {
-            swept = timers.nanos();
+        removeExpired();
+        if (timers.nanos() - sweptAtNanos >= SWEEP_INTERVAL.toNanos()) {
+            sweptAtNanos = timers.nanos();
             sweep();
         }
     }
@@ -73,7 +74,7 @@ final class GuestExpiry implements AutoCloseable {
         }
     }
 
-    private void ended() {
+    private void removeExpired() {
         Instant next = guests.next();
         Instant now = timers.now();
         if (next == null || now.isBefore(next)) {
@@ -83,8 +84,8 @@ final class GuestExpiry implements AutoCloseable {
         if (!cluster.serving()) {
             return;
         }
-        if (!now.isBefore(next.plus(PATIENCE)) || cluster.status().role() == Role.LEADER) {
-            monitor.watch(guests.removeEnded(now)).whenComplete((count, failed) -> {
+        if (!now.isBefore(next.plus(FOLLOWER_DELAY)) || cluster.status().role() == Role.LEADER) {
+            monitor.watch(guests.removeExpired(now)).whenComplete((count, failed) -> {
                 // A failure is retried at the next tick.
                 if (failed == null) {
                     removed.increment(count);

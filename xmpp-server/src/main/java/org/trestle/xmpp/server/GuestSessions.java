@@ -20,7 +20,7 @@ final class GuestSessions implements AutoCloseable {
                 String account = binding.account();
                 if (binding.node().equals(cluster.self())
                         && (accounts.isAnonymous(account)
-                                || accounts.standing(account).expiry() != null)) {
+                                || accounts.status(account).expiry() != null)) {
                     sessions.add(binding.session());
                 }
             }

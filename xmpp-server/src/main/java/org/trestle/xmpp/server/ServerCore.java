@@ -22,9 +22,9 @@ import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureHost;
-import org.trestle.xmpp.feature.FeatureSite;
-import org.trestle.xmpp.heir.HeirLink;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.Router;
 import org.trestle.xmpp.route.RouterParts;
@@ -40,11 +40,11 @@ import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.SessionMeters;
 import org.trestle.xmpp.session.Sessions;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
@@ -76,7 +76,7 @@ final class ServerCore {
             Timers timers,
             MeterRegistry registry,
             ExternalServices services,
-            LoginWatch logins) {
+            LoginListener logins) {
 
         /** Uses no external services and no login listener. */
         Parts(
@@ -100,7 +100,7 @@ final class ServerCore {
                     timers,
                     registry,
                     ExternalServices.NONE,
-                    LoginWatch.NONE);
+                    LoginListener.NONE);
         }
     }
 
@@ -115,11 +115,11 @@ final class ServerCore {
     private final GuestSessions guestSessions;
     private final SessionMemory memory;
     private final Router router;
-    private final HeirLink heir;
+    private final SessionReplicator replicator;
     private final Sessions sessions;
     private final Components components;
-    private final Evacuation evacuation;
-    private final OwnRequests requests;
+    private final StreamDrainer drainer;
+    private final ComponentRequests requests;
     private final Supplier<List<String>> connected;
     private final Subscription serving;
     private volatile boolean open = true;
@@ -140,7 +140,7 @@ final class ServerCore {
         unbinds = new PendingUnbinds(cluster::serving);
         ComponentNames names = new ComponentNames(parts.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
-        FeatureSite site = new FeatureSite(
+        FeatureServices site = new FeatureServices(
                 cluster,
                 parts.accounts(),
                 parts.callBridges(),
@@ -151,9 +151,9 @@ final class ServerCore {
                 timers,
                 parts.registry());
         RouteHooks hooks = new RouteHooks();
-        features = new FeatureHost(Features.all(), site, hooks, new ToRouter(), connected, parts.product());
+        features = new FeatureHost(Features.all(), site, hooks, new DeferredRouter(), connected, parts.product());
         PeerPriorities priorities =
-                new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isNeeded);
+                new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isInfrastructure);
         memory = new SessionMemory(parts.limits(), endpoints, parts.registry());
         router = new Router(new RouterParts(
                 cluster,
@@ -166,48 +166,49 @@ final class ServerCore {
                 priorities,
                 memory,
                 parts.registry()));
-        heir = new HeirLink(cluster, endpoints, router, timers, parts.limits().management(), memory, priorities);
-        router.frames((node, frame) -> {
-            boolean isForHeir = HeirLink.isFrame(frame);
-            if (isForHeir) {
-                heir.hear(node, frame);
+        replicator = new SessionReplicator(
+                cluster, endpoints, router, timers, parts.limits().management(), memory, priorities);
+        router.interceptFrames((node, frame) -> {
+            boolean isReplication = SessionReplicator.isFrame(frame);
+            if (isReplication) {
+                replicator.receive(node, frame);
             }
-            return isForHeir;
+            return isReplication;
         });
-        requests = new OwnRequests(router, timers);
-        features.answers(OwnRequests.PREFIX, requests::answered);
+        requests = new ComponentRequests(router, timers);
+        features.iqResponses(ComponentRequests.PREFIX, requests::answered);
         SessionContext context = new SessionContext(
                 router,
                 features.rules(),
                 features::nonza,
                 parts.limits(),
                 timers,
-                cluster.directory()::position,
+                cluster.directory()::appliedIndex,
                 new SessionMeters(parts.registry()),
                 parts.logins(),
-                heir,
+                replicator,
                 priorities,
                 memory);
         sessions = new Sessions(
                 cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features, parts.registry());
         components = new Components(cluster, names, endpoints, unbinds, context);
-        evacuation = new Evacuation(
-                cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), heir);
-        domains.onGone(this::gone);
+        drainer = new StreamDrainer(
+                cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), replicator);
+        domains.onRemoved(this::onDomainRemoved);
         serving = cluster.onServing(this::serving);
         tick();
     }
 
     /** Gives the features access to the router, which is created after they are installed. */
-    private final class ToRouter implements Switchboard {
+    private final class DeferredRouter implements StanzaRouter {
         @Override
-        public void route(Stanza stanza, @Nullable Source source) {
+        public void route(Stanza stanza, @Nullable StanzaSource source) {
             router.route(stanza, source);
         }
 
         @Override
-        public boolean later(Message message) {
-            return router.later(message);
+        public boolean routeWhenServing(Message message) {
+            return router.routeWhenServing(message);
         }
     }
 
@@ -216,13 +217,13 @@ final class ServerCore {
             sessions.serves();
         } else {
             StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, NO_CLUSTER);
-            sessions.letGo(error);
+            sessions.disconnectAll(error);
             components.end(error);
         }
     }
 
     /** Closes the streams of a domain that is no longer served (RFC 6120 4.9.3.6). */
-    private void gone(String domain) {
+    private void onDomainRemoved(String domain) {
         StreamError error =
                 StreamError.of(StreamError.Condition.HOST_GONE, "the domain " + domain + " is no longer served");
         for (Endpoint endpoint : endpoints.all()) {
@@ -268,7 +269,7 @@ final class ServerCore {
         return features;
     }
 
-    OwnRequests requests() {
+    ComponentRequests requests() {
         return requests;
     }
 
@@ -284,29 +285,29 @@ final class ServerCore {
     }
 
     /** Returns the endpoints of this node that have a directory entry. */
-    Stream<Online> online() {
+    Stream<OnlineEndpoint> online() {
         return endpoints.all().stream()
-                .filter(endpoint -> Online.isKnown(endpoint, directory))
-                .map(endpoint -> Online.of(endpoint, directory));
+                .filter(endpoint -> OnlineEndpoint.isInDirectory(endpoint, directory))
+                .map(endpoint -> OnlineEndpoint.of(endpoint, directory));
     }
 
-    Evacuation evacuation() {
-        return evacuation;
+    StreamDrainer drainer() {
+        return drainer;
     }
 
-    Remaining remaining() {
-        return evacuation.remaining(components.size());
+    DrainProgress remaining() {
+        return drainer.remaining(components.size());
     }
 
     /**
      * Ends all streams and accepts no new ones.
      *
-     * @param withNode whether the node is stopping; resumable sessions then lose only their connections and continue on
+     * @param nodeStopping whether the node is stopping; resumable sessions then lose only their connections and continue on
      *     another node
      */
-    void close(String text, boolean withNode) {
+    void close(String text, boolean nodeStopping) {
         open = false;
-        evacuation.close();
+        drainer.close();
         Timers.Timer timer = ticking;
         if (timer != null) {
             timer.cancel();
@@ -315,8 +316,8 @@ final class ServerCore {
         sessions.close();
         components.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
-        if (withNode) {
-            sessions.letGo(error);
+        if (nodeStopping) {
+            sessions.disconnectAll(error);
         } else {
             sessions.end(error);
         }
@@ -330,10 +331,10 @@ final class ServerCore {
     }
 
     /** Stops listening to the cluster. Called after all streams have closed. */
-    void closeRouter(boolean withNode) {
+    void closeRouter(boolean nodeStopping) {
         router.close(); // The router closes first, because returned stanzas need the features.
-        if (!withNode) {
-            heir.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
+        if (!nodeStopping) {
+            replicator.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
         }
         features.close();
         guests.close();

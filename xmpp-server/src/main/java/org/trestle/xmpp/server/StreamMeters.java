@@ -10,21 +10,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToLongFunction;
 import org.trestle.net.Admission;
-import org.trestle.xmpp.stream.Entrance;
 import org.trestle.xmpp.stream.StreamCounters;
+import org.trestle.xmpp.stream.StreamEndpoint;
 
 /** Registers the stream metrics of each port, summed over all addresses of that port. Thread-safe. */
 final class StreamMeters implements AutoCloseable {
     private final MeterRegistry registry;
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
-    private final Map<String, List<Entrance>> counted = new ConcurrentHashMap<>();
+    private final Map<String, List<StreamEndpoint>> counted = new ConcurrentHashMap<>();
 
     StreamMeters(MeterRegistry registry) {
         this.registry = registry;
     }
 
-    void add(String kind, String port, Entrance entrance) {
-        List<Entrance> all = counted.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
+    void add(String kind, String port, StreamEndpoint entrance) {
+        List<StreamEndpoint> all = counted.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
         all.add(entrance);
         if (all.size() > 1) {
             return;
@@ -37,7 +37,8 @@ final class StreamMeters implements AutoCloseable {
         }
     }
 
-    private void meter(String kind, String port, List<Entrance> all, Enum<?> event, ToLongFunction<Entrance> total) {
+    private void meter(
+            String kind, String port, List<StreamEndpoint> all, Enum<?> event, ToLongFunction<StreamEndpoint> total) {
         meters.add(FunctionCounter.builder(
                         "xmpp.stream",
                         all,

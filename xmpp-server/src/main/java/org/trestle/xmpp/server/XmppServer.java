@@ -43,10 +43,10 @@ import org.trestle.xmpp.xml.Element;
  */
 public final class XmppServer {
     /** How long {@link #close} waits for peers to end their streams and for their directory entries to be removed. */
-    public static final Duration CLOSING = Duration.ofSeconds(5);
+    public static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
     /** The longest that {@link #handOver} takes. */
-    public static final Duration HANDOVER = Evacuation.SHUTDOWN_TIMEOUT;
+    public static final Duration HANDOVER_TIMEOUT = StreamDrainer.SHUTDOWN_TIMEOUT;
 
     private static final Logger LOG = LoggerFactory.getLogger(XmppServer.class);
     private static final String STOPPING = "this node is being stopped; connect to another node";
@@ -77,8 +77,8 @@ public final class XmppServer {
         Sessions sessions = core.sessions();
         int capacity = settings.limits().capacity().sessions();
         settings.client().gate().pending().borrow(() -> (long) capacity - sessions.size());
-        streams.add("client", "shared", adopted.entrance());
-        streams.add("client", "web", web.entrance());
+        streams.add("client", "shared", adopted.endpoint());
+        streams.add("client", "web", web.endpoint());
         meters.add(
                 Gauge.builder("xmpp.sessions", core.sessions(), Sessions::size).register(registry));
         meters.add(Gauge.builder("xmpp.sessions.guests", core.guestSessions(), GuestSessions::size)
@@ -87,11 +87,11 @@ public final class XmppServer {
                 .register(registry));
         this.gate = new ConnectionGate(
                 cluster,
-                core.evacuation(),
+                core.drainer(),
                 new ConnectionGate.Listeners(clients, components, web),
                 timers,
                 new TaskMonitor("xmpp-ports", registry));
-        core.evacuation().onAcceptingChanged(gate::update);
+        core.drainer().onAcceptingChanged(gate::update);
         this.serving = cluster.onServing(this::serving);
     }
 
@@ -144,7 +144,7 @@ public final class XmppServer {
     }
 
     private CompletionStage<Void> listen(XmppSettings settings, EventLoopGroup loops) {
-        CompletionStage<Void> clientPorts = each(
+        CompletionStage<Void> clientPorts = openAll(
                 settings.clients(),
                 "clients",
                 address -> ClientListener.open(loops, address, settings.client(), settings.clientTls(), core.sessions())
@@ -152,7 +152,7 @@ public final class XmppServer {
                             clients.add(listener);
                             listening("client", listener);
                         }));
-        return clientPorts.thenCompose(done -> each(
+        return clientPorts.thenCompose(done -> openAll(
                 settings.components(),
                 "components",
                 address -> ComponentListener.open(
@@ -168,42 +168,44 @@ public final class XmppServer {
     }
 
     /** Opens the ports one at a time, so that the first failure is the one reported. */
-    private static CompletionStage<Void> each(List<InetSocketAddress> addresses, String whom, Opening opening) {
+    private static CompletionStage<Void> openAll(List<InetSocketAddress> addresses, String peerKind, Opening opening) {
         CompletionStage<Void> all = CompletableFuture.completedFuture(null);
         for (InetSocketAddress address : addresses) {
-            all = all.thenCompose(before ->
-                    opening.open(address).handle(inWords(address, whom)).thenCompose(it -> it));
+            all = all.thenCompose(before -> opening.open(address)
+                    .handle(describeFailure(address, peerKind))
+                    .thenCompose(it -> it));
         }
         return all;
     }
 
     /** Opens or closes a port; a failure is worded for the operator. */
-    static CompletableFuture<Void> accept(StreamServer port, String whom, boolean on) {
+    static CompletableFuture<Void> accept(StreamServer port, String peerKind, boolean on) {
         return port.accept(on)
-                .handle(inWords(port.address(), whom))
+                .handle(describeFailure(port.address(), peerKind))
                 .thenCompose(it -> it)
                 .toCompletableFuture();
     }
 
-    private static BiFunction<Void, Throwable, CompletionStage<Void>> inWords(InetSocketAddress address, String whom) {
+    private static BiFunction<Void, Throwable, CompletionStage<Void>> describeFailure(
+            InetSocketAddress address, String peerKind) {
         return (done, failed) -> failed == null
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(new IOException(
-                        "cannot listen for " + whom + " on " + words(address) + ": "
+                        "cannot listen for " + peerKind + " on " + format(address) + ": "
                                 + Failures.cause(failed).getMessage()
                                 + "; stop what uses this port, or configure another one",
                         Failures.cause(failed)));
     }
 
     /** Formats an address, with brackets around an IPv6 address to separate it from the port (RFC 5952 6). */
-    private static String words(InetSocketAddress address) {
+    private static String format(InetSocketAddress address) {
         String host = address.getHostString();
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
     }
 
     private void listening(String kind, StreamServer listener) {
-        LOG.info("listening for {}s on {}", kind, words(listener.address()));
-        streams.add(kind, Integer.toString(listener.address().getPort()), listener.entrance());
+        LOG.info("listening for {}s on {}", kind, format(listener.address()));
+        streams.add(kind, Integer.toString(listener.address().getPort()), listener.endpoint());
     }
 
     private void serving(boolean now) {
@@ -244,10 +246,10 @@ public final class XmppServer {
     }
 
     private void closeStreams(StreamError error) {
-        adopted.entrance().closeStreams(error);
-        web.entrance().closeStreams(error);
-        clients.forEach(listener -> listener.entrance().closeStreams(error));
-        components.forEach(listener -> listener.entrance().closeStreams(error));
+        adopted.endpoint().closeStreams(error);
+        web.endpoint().closeStreams(error);
+        clients.forEach(listener -> listener.endpoint().closeStreams(error));
+        components.forEach(listener -> listener.endpoint().closeStreams(error));
     }
 
     /**
@@ -256,27 +258,27 @@ public final class XmppServer {
      *
      * @param host a name or an address, with its port if that is not 5222; null cancels the drain
      */
-    public void sendElsewhere(@Nullable String host) {
-        core.evacuation().drainClients(host);
+    public void drainClients(@Nullable String host) {
+        core.drainer().drainClients(host);
     }
 
     /** Drains clients and components to other nodes, a few at a time; null cancels the drain. */
-    public void leave(@Nullable Elsewhere elsewhere) {
-        core.evacuation().drainNode(elsewhere);
+    public void drainNode(@Nullable RedirectTargets elsewhere) {
+        core.drainer().drainNode(elsewhere);
     }
 
     /** Refuses new connections and moves the resumable sessions to other nodes, in preparation for closing. Never fails. */
     public CompletionStage<Void> handOver() {
-        return core.evacuation().handOverForShutdown();
+        return core.drainer().handOverForShutdown();
     }
 
     /** Returns what still depends on this node. Thread-safe. */
-    public Remaining remaining() {
+    public DrainProgress remaining() {
         return core.remaining();
     }
 
     /** Returns the sessions and component connections of this node, in no particular order. Thread-safe. */
-    public Stream<Online> online() {
+    public Stream<OnlineEndpoint> online() {
         return core.online();
     }
 
@@ -305,7 +307,7 @@ public final class XmppServer {
 
     /**
      * Closes the ports, ends all streams with {@code system-shutdown} and removes their directory entries. Completes
-     * when that is done, or after {@link #CLOSING}. It is idempotent.
+     * when that is done, or after {@link #CLOSE_TIMEOUT}. It is idempotent.
      */
     public CompletionStage<Void> close() {
         return close(false);
@@ -319,17 +321,17 @@ public final class XmppServer {
         return close(true);
     }
 
-    private CompletionStage<Void> close(boolean withNode) {
+    private CompletionStage<Void> close(boolean nodeStopping) {
         serving.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, STOPPING);
-        core.close(STOPPING, withNode);
+        core.close(STOPPING, nodeStopping);
         List<CompletableFuture<Void>> closing = new ArrayList<>();
         closing.add(adopted.close(error).toCompletableFuture());
-        closing.add(web.entrance().close(error).toCompletableFuture());
+        closing.add(web.endpoint().close(error).toCompletableFuture());
         clients.forEach(listener -> closing.add(listener.close(error).toCompletableFuture()));
         components.forEach(listener -> closing.add(listener.close(error).toCompletableFuture()));
         CompletableFuture<Void> closed = new CompletableFuture<>();
-        Timers.Timer limit = timers.after(CLOSING, () -> closed.complete(null));
+        Timers.Timer limit = timers.after(CLOSE_TIMEOUT, () -> closed.complete(null));
         CompletableFuture.allOf(closing.toArray(CompletableFuture[]::new))
                 .thenCompose(gone -> core.settled())
                 .whenComplete((done, failed) -> closed.complete(null));
@@ -337,7 +339,7 @@ public final class XmppServer {
             limit.cancel();
             meters.forEach(registry::remove);
             streams.close();
-            core.closeRouter(withNode);
+            core.closeRouter(nodeStopping);
         });
     }
 }

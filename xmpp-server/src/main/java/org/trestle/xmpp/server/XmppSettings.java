@@ -10,7 +10,7 @@ import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.ComponentSettings;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 
 /**
  * The settings of a node's XMPP server.
@@ -35,7 +35,7 @@ public record XmppSettings(
         Supplier<? extends Collection<String>> domains,
         SessionLimits limits,
         ExternalServices services,
-        LoginWatch logins,
+        LoginListener logins,
         String version) {
 
     /** Uses no external services and no login listener. */
@@ -59,7 +59,7 @@ public record XmppSettings(
                 domains,
                 limits,
                 ExternalServices.NONE,
-                LoginWatch.NONE,
+                LoginListener.NONE,
                 version);
     }
 

@@ -9,14 +9,14 @@ import org.trestle.cluster.api.Binding;
  */
 public final class Availability {
     /** The lowest priority (RFC 6121 4.7.2.3). */
-    public static final int LOWEST = -128;
+    public static final int MIN_PRIORITY = -128;
 
     /** The highest priority (RFC 6121 4.7.2.3). */
-    public static final int HIGHEST = 127;
+    public static final int MAX_PRIORITY = 127;
 
     private static final int CARBONS = 1;
     /** Marks a session that is not available, so its priority byte has no meaning. */
-    private static final int ABSENT = 2;
+    private static final int UNAVAILABLE = 2;
 
     private static final byte[] CONNECTED = new byte[0];
 
@@ -35,12 +35,12 @@ public final class Availability {
     /**
      * Returns the attributes with the Message Carbons flag (XEP-0280) set or cleared. The availability is unchanged.
      */
-    public static byte[] withCopies(byte[] attributes, boolean copies) {
+    public static byte[] withCarbons(byte[] attributes, boolean carbons) {
         boolean available = isAvailable(attributes);
-        if (!copies) {
+        if (!carbons) {
             return available ? new byte[] {attributes[0]} : CONNECTED;
         }
-        return available ? new byte[] {attributes[0], CARBONS} : new byte[] {0, CARBONS | ABSENT};
+        return available ? new byte[] {attributes[0], CARBONS} : new byte[] {0, CARBONS | UNAVAILABLE};
     }
 
     /** Returns whether the session is eligible for stanzas addressed to its bare JID. */
@@ -49,7 +49,7 @@ public final class Availability {
     }
 
     private static boolean isAvailable(byte[] attributes) {
-        return attributes.length == 1 || (attributes.length > 1 && (attributes[1] & ABSENT) == 0);
+        return attributes.length == 1 || (attributes.length > 1 && (attributes[1] & UNAVAILABLE) == 0);
     }
 
     /** The priority of an available session, {@link Integer#MIN_VALUE} for one that is not available. */
@@ -59,7 +59,7 @@ public final class Availability {
     }
 
     /** Returns whether the session has enabled Message Carbons (XEP-0280). */
-    public static boolean wantsCopies(Binding binding) {
+    public static boolean wantsCarbons(Binding binding) {
         byte[] attributes = binding.attributes();
         return attributes.length > 1 && (attributes[1] & CARBONS) != 0;
     }

@@ -9,76 +9,76 @@ import org.trestle.cluster.time.Timers;
 /**
  * Pauses reading from one endpoint on behalf of slow recipients.
  *
- * <p>Reading is paused while at least one recipient requests it, but for no longer than {@link SessionLimits#hold},
+ * <p>Reading is paused while at least one recipient requests it, but for no longer than {@link SessionLimits#maxPause},
  * because the endpoint may have many recipients of which only one is slow. This allowance is replenished at a tenth of
  * the rate at which it is spent, so any number of slow recipients can pause a sender for at most about a tenth of the
  * time. Confined to the event loop of the endpoint.
  */
 final class Backpressure {
     /** The allowance is replenished this many times more slowly than it is spent. */
-    private static final int REGAIN = 10;
+    private static final int REPLENISH_DIVISOR = 10;
 
     private final Endpoint endpoint;
     private final SessionContext context;
     private final Map<Object, Long> holders = new HashMap<>(4);
-    private final long most;
-    private long left;
-    private long counted;
-    private boolean stopped;
-    private Timers.@Nullable Timer limit;
+    private final long maxPauseNanos;
+    private long allowanceNanos;
+    private long updatedAtNanos;
+    private boolean paused;
+    private Timers.@Nullable Timer pauseTimer;
 
     Backpressure(Endpoint endpoint, SessionContext context) {
         this.endpoint = endpoint;
         this.context = context;
-        this.most = context.limits().hold().toNanos();
-        this.left = most;
-        this.counted = context.nanos();
+        this.maxPauseNanos = context.limits().maxPause().toNanos();
+        this.allowanceNanos = maxPauseNanos;
+        this.updatedAtNanos = context.nanos();
     }
 
     /** Returns whether reading is paused. */
-    boolean isStopped() {
-        return stopped;
+    boolean isPaused() {
+        return paused;
     }
 
     void hold(Object holder) {
-        if (holders.put(holder, context.nanos()) == null && !stopped) {
-            stop();
+        if (holders.put(holder, context.nanos()) == null && !paused) {
+            pause();
         }
     }
 
     void release(Object holder) {
         if (holders.remove(holder) != null && holders.isEmpty()) {
-            goOn();
+            resume();
         }
     }
 
     /**
      * Removes pause requests made before {@code nanos}, because another node's request to resume reading can be lost.
      */
-    void forgetBefore(long nanos) {
+    void expireHoldsBefore(long nanos) {
         if (!holders.isEmpty() && holders.values().removeIf(since -> since - nanos < 0) && holders.isEmpty()) {
-            goOn();
+            resume();
         }
     }
 
     /** Discards all pause requests when the endpoint's stream has closed. */
     void clear() {
         holders.clear();
-        stopped = false;
+        paused = false;
         cancel();
     }
 
-    private void stop() {
-        settle();
+    private void pause() {
+        updateAllowance();
         // A shorter pause is not worth changing the socket's interest set twice.
-        if (left < most / REGAIN) {
+        if (allowanceNanos < maxPauseNanos / REPLENISH_DIVISOR) {
             context.meters().notHeld();
             return;
         }
-        stopped = true;
+        paused = true;
         context.meters().held();
-        limit = context.timers().after(Duration.ofNanos(left), () -> endpoint.onLoop(this::expired));
-        endpoint.reading(false);
+        pauseTimer = context.timers().after(Duration.ofNanos(allowanceNanos), () -> endpoint.onLoop(this::expired));
+        endpoint.setReading(false);
     }
 
     /**
@@ -86,34 +86,36 @@ final class Backpressure {
      * nothing.
      */
     private void expired() {
-        if (stopped) {
-            settle();
-            if (left <= 0) {
+        if (paused) {
+            updateAllowance();
+            if (allowanceNanos <= 0) {
                 context.meters().holdExpired();
-                goOn();
+                resume();
             }
         }
     }
 
-    private void goOn() {
-        if (stopped) {
-            settle();
-            stopped = false;
+    private void resume() {
+        if (paused) {
+            updateAllowance();
+            paused = false;
             cancel();
-            endpoint.reading(true);
+            endpoint.setReading(true);
         }
     }
 
-    private void settle() {
+    private void updateAllowance() {
         long now = context.nanos();
-        long passed = now - counted;
-        counted = now;
-        left = stopped ? left - passed : Math.min(most, left + passed / REGAIN);
+        long elapsed = now - updatedAtNanos;
+        updatedAtNanos = now;
+        allowanceNanos = paused
+                ? allowanceNanos - elapsed
+                : Math.min(maxPauseNanos, allowanceNanos + elapsed / REPLENISH_DIVISOR);
     }
 
     private void cancel() {
-        Timers.Timer timer = limit;
-        limit = null;
+        Timers.Timer timer = pauseTimer;
+        pauseTimer = null;
         if (timer != null) {
             timer.cancel();
         }

@@ -29,37 +29,37 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /**
  * The session of one bound resource (RFC 6120 7, RFC 6121 4). It stamps the client's stanzas with its full JID and
- * handles those without a {@code to} address (RFC 6120 10.3). {@link OwnPresence} manages its presence, and
+ * handles those without a {@code to} address (RFC 6120 10.3). {@link SessionPresence} manages its presence, and
  * {@link Resumption} lets it outlive its stream.
  */
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     /** How long after a migration the client may still be resending unacknowledged stanzas. */
-    private static final Duration AGAIN = Duration.ofSeconds(30);
+    private static final Duration RESEND_WINDOW = Duration.ofSeconds(30);
 
     private static final CompletableFuture<Void> RESTORED = CompletableFuture.completedFuture(null);
 
     private final FullJid jid;
     private volatile WebQuery query;
     private final Sessions sessions;
-    private final OwnPresence own;
+    private final SessionPresence ownPresence;
     private final Resumption resumption;
     private final Set<String> marks = new HashSet<>(0);
-    private @Nullable TakeOver takeOver;
+    private @Nullable RebindOrderGuard rebindGuard;
     private int pings;
     private long rosterVersion = -1;
     private boolean bound;
-    private boolean greeted;
-    private boolean givenAway;
+    private boolean motdSent;
+    private boolean migratedAway;
     private boolean offered;
 
     /** Set once, when this object stops acting for the client: the node was fenced, or the session has moved. */
     private volatile boolean superseded;
 
-    private boolean doubtful;
-    private boolean returned;
-    private long returnedAt;
+    private boolean disconnectPending;
+    private boolean migratedHere;
+    private long migratedAtNanos;
     private volatile CompletableFuture<Void> restored = RESTORED;
 
     ClientSession(String id, FullJid jid, XmppStream stream, Sessions sessions) {
@@ -67,7 +67,7 @@ public final class ClientSession extends Endpoint {
         this.jid = jid;
         this.query = stream.query();
         this.sessions = sessions;
-        this.own = new OwnPresence(this, sessions);
+        this.ownPresence = new SessionPresence(this, sessions);
         this.resumption = new Resumption(this, sessions.context());
     }
 
@@ -96,39 +96,39 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void stanza(Stanza stanza) {
-        if (resumption.isEnabled() && (isParting() || mayBeElsewhere())) {
+        if (resumption.isEnabled() && (isHalfClosed() || mayHaveFailedOver())) {
             return; // The client already has its final handled count and will resend this stanza.
         }
         if (!isClosed()) {
-            take(stanza);
+            handle(stanza);
         }
-        resumption.taken().add();
+        resumption.inbound().add();
     }
 
     /**
      * Returns whether another node may continue this session and would handle the same stanza again. If this node's
      * lease has expired, the connection is also closed.
      */
-    private boolean mayBeElsewhere() {
-        if (!doubtful
+    private boolean mayHaveFailedOver() {
+        if (!disconnectPending
                 && isResumable()
-                && !resumption.isAway()
-                && context().copies().mayBeElsewhere()) {
-            doubtful = true;
+                && !resumption.isDetached()
+                && context().replication().mayHaveFailedOver()) {
+            disconnectPending = true;
             loop().execute(
                             () -> { // Deferred, because the stream is still dispatching stanzas that it has already
                                 // read.
-                                cut();
-                                doubtful = false;
+                                dropConnection();
+                                disconnectPending = false;
                             });
         }
-        return doubtful || resumption.isAway();
+        return disconnectPending || resumption.isDetached();
     }
 
-    private void take(Stanza stanza) {
+    private void handle(Stanza stanza) {
         Jid from = stanza.from();
         if (from != null && !from.equals(jid) && !from.equals(jid.bareJid())) {
-            context().meters().strayFrom();
+            context().meters().invalidFrom();
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + jid + " and cannot send as " + from));
@@ -141,13 +141,13 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void answered(@Nullable Stanza reply) {
-        resumption.taken().add();
+        resumption.inbound().add();
         super.answered(reply);
     }
 
     @Override
     public boolean nonza(Element element) {
-        return isClosed() || context().nonzas().take(this, element);
+        return isClosed() || context().nonzas().handle(this, element);
     }
 
     /**
@@ -155,13 +155,13 @@ public final class ClientSession extends Endpoint {
      * through another node. It is 0 if failover is not possible. Runs on the session's event loop.
      */
     @Override
-    public int number() {
-        return context().copies().supportsFailover() ? resumption.taken().number() : 0;
+    public int sequenceNumber() {
+        return context().replication().supportsFailover() ? resumption.inbound().sequenceNumber() : 0;
     }
 
     /** Routes a stanza with this resource as its sender. */
     void route(Stanza stanza) {
-        context().switchboard().route(stanza.withFrom(jid), this);
+        context().router().route(stanza.withFrom(jid), this);
     }
 
     private void presence(Presence sent) {
@@ -169,9 +169,9 @@ public final class ClientSession extends Endpoint {
         switch (sent.type()) {
             case AVAILABLE, UNAVAILABLE -> {
                 if (to == null) {
-                    own.announce(sent.withFrom(jid));
+                    ownPresence.announce(sent.withFrom(jid));
                 } else {
-                    own.direct(sent, to);
+                    ownPresence.sendDirected(sent, to);
                 }
             }
             // RFC 6121 3.1.2: a subscription is between accounts, not resources.
@@ -195,11 +195,11 @@ public final class ClientSession extends Endpoint {
      * (RFC 6121 4.3.2).
      */
     @Override
-    public Delivery probed(Presence probe, @Nullable Source source) {
+    public Delivery probed(Presence probe, @Nullable StanzaSource source) {
         if (isClosed()) {
             return Delivery.CLOSED;
         }
-        own.probed(probe);
+        ownPresence.probed(probe);
         return Delivery.TAKEN;
     }
 
@@ -207,46 +207,46 @@ public final class ClientSession extends Endpoint {
      * Returns the last broadcast presence, or null if the session is not available. Runs on the session's event loop.
      */
     public @Nullable Presence presence() {
-        return own.last();
+        return ownPresence.last();
     }
 
     /**
      * Returns whether the session has sent directed available presence to this address. Runs on the session's event
      * loop.
      */
-    public boolean hasTold(Jid to) {
-        return own.hasTold(to);
+    public boolean hasDirectedPresenceTo(Jid to) {
+        return ownPresence.hasDirectedPresenceTo(to);
     }
 
     /**
      * Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence.
      * Runs on the session's event loop.
      */
-    public Set<Jid> forget(Predicate<Jid> whom) {
-        return own.forget(whom);
+    public Set<Jid> removeDirectedPresence(Predicate<Jid> filter) {
+        return ownPresence.removeDirected(filter);
     }
 
     /**
      * Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. Runs on
      * the session's event loop.
      */
-    public CompletionStage<Void> copies(boolean wanted) {
-        return own.copies(wanted);
+    public CompletionStage<Void> setCarbons(boolean wanted) {
+        return ownPresence.carbons(wanted);
     }
 
     /**
      * Sets a replicated flag on the session. Features use their namespace as the flag. Runs on the session's event
      * loop.
      */
-    public void mark(String word) {
-        if (marks.add(word)) {
-            changed();
+    public void mark(String flag) {
+        if (marks.add(flag)) {
+            replicateState();
         }
     }
 
     /** Returns whether {@link #mark} has set this flag. Runs on the session's event loop. */
-    public boolean isMarked(String word) {
-        return marks.contains(word);
+    public boolean isMarked(String flag) {
+        return marks.contains(flag);
     }
 
     /**
@@ -255,11 +255,11 @@ public final class ClientSession extends Endpoint {
      *
      * @return whether the client had already requested its roster and has an older version
      */
-    public boolean interested(long version) {
+    public boolean advanceRosterVersion(long version) {
         boolean pushed = isInterested() && rosterVersion < version;
         if (rosterVersion < version) {
             rosterVersion = version;
-            changed();
+            replicateState();
         }
         return pushed;
     }
@@ -270,20 +270,20 @@ public final class ClientSession extends Endpoint {
     }
 
     /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */
-    void greet() {
+    void sendMessageOfTheDay() {
         String text = sessions.messageOfTheDay();
-        if (text != null && !greeted) {
+        if (text != null && !motdSent) {
             Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
             deliver(Message.of(Message.Type.HEADLINE, Jid.of(jid.domain()), jid, body), null);
         }
-        greeted = true;
+        motdSent = true;
     }
 
     // Ordering after the full JID was rebound from another node.
 
     /** Records that this session replaces one on another node. Must be called before anything is delivered. */
-    void tookOver() {
-        takeOver = new TakeOver(context().nanos());
+    void guardOrderAfterRebind() {
+        rebindGuard = new RebindOrderGuard(context().nanos());
     }
 
     /**
@@ -293,8 +293,8 @@ public final class ClientSession extends Endpoint {
      * @param hops how often the stanza was rerouted or received from another node
      */
     public boolean isOvertaken(Stanza stanza, int hops) {
-        TakeOver known = takeOver;
-        return known != null && known.isOvertaken(stanza.from(), hops);
+        RebindOrderGuard guard = rebindGuard;
+        return guard != null && guard.isOvertaken(stanza.from(), hops);
     }
 
     // Replication and migration between nodes.
@@ -305,61 +305,61 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    public void until(CompletionStage<?> written) {
-        resumption.taken().until(written);
+    public void deferAckUntil(CompletionStage<?> written) {
+        resumption.inbound().deferAckUntil(written);
     }
 
     @Override
-    public void tell(Stanza stanza, long entry, int place) {
-        resumption.report().fromLog(entry, place);
-        super.tell(stanza, entry, place);
-        resumption.report().fromLog(0, 0);
+    public void deliverFromLog(Stanza stanza, long entry, int place) {
+        resumption.replicaWriter().fromLog(entry, place);
+        super.deliverFromLog(stanza, entry, place);
+        resumption.replicaWriter().fromLog(0, 0);
     }
 
     /**
      * Replicates that the client has received available or unavailable presence from a sender. Runs on the session's
      * event loop.
      */
-    public void present(boolean available, Jid who, String session) {
-        resumption.report().present(available, who, session);
+    public void replicatePresence(boolean available, Jid sender, String session) {
+        resumption.replicaWriter().present(available, sender, session);
     }
 
     /** Accounts for and replicates a change of the {@link SessionState}. */
-    void changed() {
+    void replicateState() {
         stateChanged();
-        resumption.report().changed();
+        resumption.replicaWriter().stateChanged();
     }
 
     @Override
     protected long stateBytes() {
-        return own.footprint() + resumption.report().footprint();
+        return ownPresence.footprint() + resumption.replicaWriter().footprint();
     }
 
     /** The standby has evicted the replica of this session, and wants a new one when the queue is small. On the loop. */
     public void replicaLost() {
-        resumption.report().pause();
+        resumption.replicaWriter().pause();
     }
 
     SessionState state() {
         return new SessionState(
-                resumption.time().toSeconds(),
-                resumption.taken().uncounted(),
+                resumption.timeout().toSeconds(),
+                resumption.inbound().uncounted(),
                 rosterVersion,
-                greeted,
+                motdSent,
                 QueryMarks.add(marks, query),
-                own.last(),
-                own.directed());
+                ownPresence.last(),
+                ownPresence.directed());
     }
 
-    /** Writes the pending changes for the standby; see {@link Copies#touched}. */
-    public void report() {
+    /** Writes the pending changes for the standby; see {@link SessionReplication#markDirty}. */
+    public void writeReplicationRecords() {
         if (!isClosed()) {
-            resumption.writeReport();
+            resumption.writeReplicationRecords();
         }
     }
 
     /** Returns a snapshot from which another node can continue the session. Runs on the session's event loop. */
-    public SessionCopy copy() {
+    public SessionReplica copy() {
         return resumption.copy();
     }
 
@@ -369,12 +369,12 @@ public final class ClientSession extends Endpoint {
      */
     public void suspend() {
         superseded = true;
-        onLoop(() -> resumption.report().stop());
+        onLoop(() -> resumption.replicaWriter().stop());
     }
 
     /** Whether the session can continue only through a move in the directory, as after a crash. Thread-safe. */
     boolean isSuperseded() {
-        if (!superseded && isResumable() && context().copies().mayBeElsewhere()) {
+        if (!superseded && isResumable() && context().replication().mayHaveFailedOver()) {
             superseded = true; // The lease has expired, although the node has not noticed yet.
         }
         return superseded;
@@ -391,12 +391,12 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public boolean willResend() {
-        return isResumable() && isSuperseded() && !resumption.taken().hasAcknowledgedEarly();
+        return isResumable() && isSuperseded() && !resumption.inbound().hasAcknowledgedEarly();
     }
 
     /** Whether the stanza with this sequence number reached the log before the session moved here. On the loop. */
     public boolean wasCommitted(int number) {
-        return resumption.taken().wasCommitted(number);
+        return resumption.inbound().wasCommitted(number);
     }
 
     /** Runs {@code task} as soon as {@link #copy} is complete, which is at once unless the state is still in transit. On the loop. */
@@ -409,8 +409,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /** Returns whether the session's changes are being replicated to the standby. Runs on the session's event loop. */
-    public boolean isTold() {
-        return resumption.report().isTold();
+    public boolean isReplicated() {
+        return resumption.replicaWriter().isReplicated();
     }
 
     @Override
@@ -422,10 +422,10 @@ public final class ClientSession extends Endpoint {
      * Closes the local session after it has moved to another node. It keeps its directory entry, and its queued stanzas
      * are not rerouted. Runs on the session's event loop.
      */
-    public void giveAway() {
-        givenAway = true;
+    public void closeAfterMigration() {
+        migratedAway = true;
         superseded = true;
-        if (resumption.isAway() || offered) {
+        if (resumption.isDetached() || offered) {
             stream().drop();
         } else {
             stream()
@@ -436,12 +436,12 @@ public final class ClientSession extends Endpoint {
     }
 
     /** Closes the connection without a stream error, as if the network had failed. Thread-safe. */
-    void cut() {
+    void dropConnection() {
         onLoop(() -> {
             if (isArriving()) {
                 stream().drop();
-            } else if (!isClosed() && !resumption.isAway()) {
-                resumption.lost();
+            } else if (!isClosed() && !resumption.isDetached()) {
+                resumption.detach();
                 stream().drop();
             }
         });
@@ -452,32 +452,32 @@ public final class ClientSession extends Endpoint {
         return !restored.isDone();
     }
 
-    void awaitCopy() {
+    void awaitReplica() {
         restored = new CompletableFuture<>();
-        resumption.awaitCopy();
+        resumption.awaitReplica();
     }
 
     /**
      * Returns whether the session has recently migrated here, so that its client may resend stanzas that the previous
      * node already handled.
      */
-    public boolean hasReturned() {
-        return returned && context().nanos() - returnedAt < AGAIN.toNanos();
+    public boolean hasRecentlyMigrated() {
+        return migratedHere && context().nanos() - migratedAtNanos < RESEND_WINDOW.toNanos();
     }
 
-    void restore(SessionCopy copy, Binding binding, @Nullable Integer acknowledged) {
-        returned = true;
-        returnedAt = context().nanos();
+    void restore(SessionReplica copy, Binding binding, @Nullable Integer acknowledged) {
+        migratedHere = true;
+        migratedAtNanos = context().nanos();
         SessionState state = copy.state();
         marks.addAll(state.marks());
         query = QueryMarks.resumed(QueryMarks.remove(marks), query);
-        rosterVersion = state.roster();
-        greeted = state.greeted();
+        rosterVersion = state.rosterVersion();
+        motdSent = state.motdSent();
         bound = true;
-        own.restore(state, binding);
+        ownPresence.restore(state, binding);
         resumption.restore(copy, state, superseded ? null : acknowledged);
-        context().switchboard().present(this, copy.present());
-        context().rules().returned(this);
+        context().router().restorePresenceSenders(this, copy.present());
+        context().rules().migrated(this);
         if (isClosed()) {
             releaseQueue(); // The session has ended while its state was in transit.
         }
@@ -489,8 +489,8 @@ public final class ClientSession extends Endpoint {
 
     // Resumption on a new stream (XEP-0198).
 
-    Duration resumable() {
-        return sessions.resumable(jid.bareJid());
+    Duration maxResumptionTime() {
+        return sessions.maxResumptionTime(jid.bareJid());
     }
 
     @Override
@@ -499,23 +499,23 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    protected boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
         return resumption.write(stanza, source, copy);
     }
 
     @Override
-    protected boolean keepsUp() {
-        return resumption.isAway() || (super.keepsUp() && !resumption.isCrowded());
+    protected boolean isKeepingUp() {
+        return resumption.isDetached() || (super.isKeepingUp() && !resumption.isQueueFull());
     }
 
     @Override
     protected boolean isConnected() {
-        return !resumption.isAway();
+        return !resumption.isDetached();
     }
 
     /** Returns whether the session has lost its connection and is waiting to be resumed. Thread-safe. */
-    public boolean isWaiting() {
-        return resumption.isAway();
+    public boolean isDetached() {
+        return resumption.isDetached();
     }
 
     /**
@@ -527,14 +527,14 @@ public final class ClientSession extends Endpoint {
         if (isSuperseded()) {
             return new ResumeResult.NotNow();
         }
-        if (stream() instanceof NoStream) {
-            returnedAt = context().nanos(); // The client resends now, however long ago the session moved here.
+        if (stream() instanceof DetachedStream) {
+            migratedAtNanos = context().nanos(); // The client resends now, however long ago the session moved here.
         }
         ResumeResult result = resumption.resume(other, acknowledged);
         WebQuery resumed = QueryMarks.resumed(query, other.query());
         if (result instanceof ResumeResult.Resumed && !resumed.equals(query)) {
             query = resumed;
-            changed();
+            replicateState();
         }
         return result;
     }
@@ -544,7 +544,7 @@ public final class ClientSession extends Endpoint {
      * resumable.
      */
     @Nullable
-    Integer taken() {
+    Integer handledCount() {
         return resumption.isResumable() ? resumption.handled() : null;
     }
 
@@ -562,22 +562,22 @@ public final class ClientSession extends Endpoint {
      * the session's event loop.
      */
     public boolean hasRead(int count, long moment) {
-        return resumption.isEnabled() ? resumption.has(count) : hasSpokenSince(moment);
+        return resumption.isEnabled() ? resumption.hasAcknowledged(count) : hasReceivedSince(moment);
     }
 
     /** Closes the connection of a resumable session without ending the stream, so that the client resumes. Thread-safe. */
     public void detach() {
         onLoop(() -> {
             if (!isClosed()) {
-                queue(null);
-                cut();
+                setCsiQueue(null);
+                dropConnection();
             }
         });
     }
 
     /** Whether every stanza that the client sent has reached its receivers, and the standby knows that. On the loop. */
     boolean isSettled() {
-        return resumption.taken().isSettled();
+        return resumption.inbound().isSettled();
     }
 
     /** Another node is asked to adopt this session. If the client resumes here first, it must not get a conflict. On the loop. */
@@ -589,23 +589,23 @@ public final class ClientSession extends Endpoint {
      * Ends a session that no other node can continue, as soon as the client has acknowledged what it was sent. Called repeatedly until
      * the session is over.
      *
-     * @param last whether to stop waiting; unacknowledged stanzas are then rerouted by {@link #gone}
+     * @param last whether to stop waiting; unacknowledged stanzas are then rerouted by {@link #onClosed}
      */
-    public void leave(Supplier<StreamError> elsewhere, boolean last) {
+    public void leave(Supplier<StreamError> redirect, boolean last) {
         onLoop(() -> {
-            if (isClosed() || isParting() || (isResumable() && sessions.elsewhere() == null)) {
+            if (isClosed() || isHalfClosed() || (isResumable() && sessions.redirectHost() == null)) {
                 return;
             }
-            if (resumption.isAway()) {
+            if (resumption.isDetached()) {
                 end(null);
                 return;
             }
-            queue(null);
-            if (last || (keepsUp() && resumption.hasAll())) {
-                part(elsewhere.get());
-                sessions.giveBack(jid, id());
+            setCsiQueue(null);
+            if (last || (isKeepingUp() && resumption.isFullyAcknowledged())) {
+                closeGracefully(redirect.get());
+                sessions.unbind(jid, id());
             } else {
-                resumption.askOnce();
+                resumption.requestAckOnce();
             }
         });
     }
@@ -613,16 +613,16 @@ public final class ClientSession extends Endpoint {
     @Override
     public void broken() {
         if (resumption.isResumable() && !isClosed()) {
-            resumption.lost();
+            resumption.detach();
         } else {
             closed();
         }
     }
 
     @Override
-    protected void giveUp(StreamError error) {
+    protected void abortConnection(StreamError error) {
         if (resumption.isResumable()) {
-            resumption.lost();
+            resumption.detach();
             stream().abandon(error);
         } else {
             end(error);
@@ -630,29 +630,29 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    protected void second() {
-        resumption.taken().answerLate();
-        resumption.report().tick();
-        TakeOver known = takeOver;
-        if (known != null && known.isOver(context().nanos())) {
-            takeOver = null;
+    protected void onTick() {
+        resumption.inbound().sendPartialAckIfOverdue();
+        resumption.replicaWriter().tick();
+        RebindOrderGuard guard = rebindGuard;
+        if (guard != null && guard.isExpired(context().nanos())) {
+            rebindGuard = null;
         }
         Instant until = stream().validUntil();
         if (until != null && isConnected() && !context().timers().now().isBefore(until)) {
             // Only the stream ends. The client can resume the session with a new certificate (RFC 6120 4.9.3.16).
-            giveUp(StreamError.of(
+            abortConnection(StreamError.of(
                     StreamError.Condition.RESET, "the certificate that this stream was opened with has expired"));
         } else if (resumption.isOverdue()) {
-            giveUp(StreamError.of(
+            abortConnection(StreamError.of(
                     StreamError.Condition.CONNECTION_TIMEOUT,
                     "the client did not answer an acknowledgement request in time"));
         }
     }
 
     @Override
-    protected void ask() {
+    protected void ping() {
         if (resumption.isEnabled()) {
-            resumption.ask();
+            resumption.requestAck();
         } else {
             deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, "alive-" + ++pings, PING), null);
         }
@@ -663,10 +663,10 @@ public final class ClientSession extends Endpoint {
      * session has migrated.
      */
     @Override
-    protected void gone() {
-        afterwards(() -> restored.complete(null));
-        if (givenAway) {
-            sessions.left(this);
+    protected void onClosed() {
+        runLater(() -> restored.complete(null));
+        if (migratedAway) {
+            sessions.unregister(this);
         } else {
             sessions.ended(this);
         }
@@ -674,12 +674,12 @@ public final class ClientSession extends Endpoint {
     }
 
     private void releaseQueue() {
-        if (givenAway) {
-            resumption.forget();
+        if (migratedAway) {
+            resumption.discard();
             return;
         }
-        for (Unacknowledged.Sent sent : resumption.end()) {
-            context().switchboard().undelivered(sent.stanza(), sent.copy(), sent.at(), sent.position(), id());
+        for (UnacknowledgedQueue.Sent sent : resumption.end()) {
+            context().router().rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), id());
         }
     }
 

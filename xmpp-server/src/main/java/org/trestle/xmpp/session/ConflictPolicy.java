@@ -21,7 +21,7 @@ public enum ConflictPolicy {
     /** The policy of that name in lower case, or null. */
     public static @Nullable ConflictPolicy of(String name) {
         for (ConflictPolicy policy : values()) {
-            if (policy.word().equals(name)) {
+            if (policy.settingValue().equals(name)) {
                 return policy;
             }
         }
@@ -29,7 +29,7 @@ public enum ConflictPolicy {
     }
 
     /** The name in lower case. */
-    public String word() {
+    public String settingValue() {
         return name().toLowerCase(Locale.ROOT);
     }
 }

@@ -12,7 +12,7 @@ public interface CsiQueue {
      * Returns true if the stanza was queued or discarded as unimportant. Returns false if it must be sent now, after
      * the queued stanzas.
      */
-    boolean keeps(Stanza stanza);
+    boolean defer(Stanza stanza);
 
     /** Returns the heap that the queue holds, in bytes. */
     long footprint();

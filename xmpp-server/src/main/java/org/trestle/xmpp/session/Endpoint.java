@@ -21,10 +21,10 @@ import org.trestle.xmpp.stream.XmppStream;
  * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
  * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
  *
- * <p>While its peer is not reading, each of its senders is paused once ({@link Congestion}) and only briefly
- * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#excess}.
+ * <p>While its peer is not reading, each of its senders is paused once ({@link CongestionTracker}) and only briefly
+ * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#maxExcessBytes}.
  */
-public abstract class Endpoint implements Source, StreamListener {
+public abstract class Endpoint implements StanzaSource, StreamListener {
 
     /** The result of delivering a stanza to an endpoint. */
     public enum Delivery {
@@ -50,7 +50,7 @@ public abstract class Endpoint implements Source, StreamListener {
     private final EventLoop loop;
     private final SessionContext context;
     private final long since;
-    private final Congestion congestion;
+    private final CongestionTracker congestion;
     private final Backpressure backpressure;
     private final KeepAlive keepAlive;
     private final EndpointMemory memory;
@@ -60,7 +60,7 @@ public abstract class Endpoint implements Source, StreamListener {
     private volatile XmppStream stream;
 
     private volatile boolean closed;
-    private volatile boolean parting;
+    private volatile boolean halfClosed;
 
     protected Endpoint(String id, Priority priority, XmppStream stream, SessionContext context) {
         this.id = id;
@@ -68,7 +68,7 @@ public abstract class Endpoint implements Source, StreamListener {
         this.loop = stream.loop();
         this.context = context;
         this.since = context.timers().now().toEpochMilli();
-        this.congestion = new Congestion(this, context);
+        this.congestion = new CongestionTracker(this, context);
         this.backpressure = new Backpressure(this, context);
         this.memory = new EndpointMemory(this, loop, context.memory());
         this.admission = new QueueAdmission(this, memory, congestion, context);
@@ -128,12 +128,12 @@ public abstract class Endpoint implements Source, StreamListener {
         if (loop.inEventLoop()) {
             task.run();
         } else {
-            afterwards(task);
+            runLater(task);
         }
     }
 
     /** Queues a task on the endpoint's event loop behind all pending tasks, even if the caller is on that loop. */
-    public final void afterwards(Runnable task) {
+    public final void runLater(Runnable task) {
         try {
             loop.execute(task);
         } catch (RejectedExecutionException stopped) {
@@ -150,15 +150,15 @@ public abstract class Endpoint implements Source, StreamListener {
      * Returns the sequence number of the inbound stanza being handled, for duplicate detection, or 0 if it has none.
      * Runs on the endpoint's event loop.
      */
-    public int number() {
+    public int sequenceNumber() {
         return 0;
     }
 
     /**
-     * Returns the ID of the sequence to which its {@linkplain #number sequence numbers} belong. Runs on the endpoint's
+     * Returns the ID of the sequence to which its {@linkplain #sequenceNumber sequence numbers} belong. Runs on the endpoint's
      * event loop.
      */
-    public String sequence() {
+    public String sequenceId() {
         return id;
     }
 
@@ -166,7 +166,7 @@ public abstract class Endpoint implements Source, StreamListener {
      * Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event
      * loop.
      */
-    public boolean isNew(String sender, int number) {
+    public boolean isNew(String sender, int sequenceNumber) {
         return true;
     }
 
@@ -174,7 +174,7 @@ public abstract class Endpoint implements Source, StreamListener {
      * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
      * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.
      */
-    public void until(CompletionStage<?> written) {}
+    public void deferAckUntil(CompletionStage<?> written) {}
 
     /**
      * Commits a change on behalf of the peer. Features use this instead of {@link Tables#commit}, also for retries, so that the change
@@ -216,7 +216,7 @@ public abstract class Endpoint implements Source, StreamListener {
      * Writes a stanza, and pauses {@code source} if the peer falls behind. The server's own stanzas, which have no source, are never
      * omitted: the stream ends when there is no room for one.
      */
-    public final Delivery deliver(Stanza stanza, @Nullable Source source) {
+    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
         return deliver(stanza, source, false);
     }
 
@@ -225,7 +225,7 @@ public abstract class Endpoint implements Source, StreamListener {
      *
      * @param copy whether other recipients also get this stanza
      */
-    public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy) {
+    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
         return deliver(stanza, source, copy, source == null ? null : source.priority());
     }
 
@@ -234,7 +234,8 @@ public abstract class Endpoint implements Source, StreamListener {
      *
      * @param sender null for the server's own stanzas
      */
-    public final Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy, @Nullable Priority sender) {
+    public final Delivery deliver(
+            Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
         return outbox.deliver(stanza, source, copy, sender);
     }
 
@@ -249,27 +250,27 @@ public abstract class Endpoint implements Source, StreamListener {
     /**
      * Delivers a stanza that every node derives from the replicated log.
      *
-     * @param entry the log index of the event
-     * @param place the position of the stanza among those of that log entry
+     * @param logIndex the log index of the event
+     * @param indexInEntry the position of the stanza among those of that log entry
      */
-    public void tell(Stanza stanza, long entry, int place) {
+    public void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry) {
         deliver(stanza, null, true);
     }
 
     /**
-     * Like {@link #tell(Stanza, long, int)}, for a stanza that an occupant has caused. It is omitted if that occupant is anonymous and
+     * Like {@link #deliverFromLog(Stanza, long, int)}, for a stanza that an occupant has caused. It is omitted if that occupant is anonymous and
      * would otherwise use up the queue of an account.
      *
      * @param author the real address of the occupant, or null if the stanza must be delivered
      */
-    public final void tell(Stanza stanza, long entry, int place, @Nullable Jid author) {
+    public final void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry, @Nullable Jid author) {
         if (author == null || !outbox.omits(stanza, author)) {
-            tell(stanza, entry, place);
+            deliverFromLog(stanza, logIndex, indexInEntry);
         }
     }
 
     /** Writes a stanza to the stream, and returns false if the stream has closed. */
-    protected boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
         return stream.send(stanza);
     }
 
@@ -277,31 +278,31 @@ public abstract class Endpoint implements Source, StreamListener {
      * Records that the stanza from this source is not delivered and must not be resent. Runs on the endpoint's event
      * loop.
      */
-    public void skipped(Source source) {}
+    public void skipped(StanzaSource source) {}
 
     /** Returns whether the peer is keeping up with its output. */
-    protected boolean keepsUp() {
+    protected boolean isKeepingUp() {
         return stream.writable();
     }
 
     /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
-    public Delivery probed(Presence probe, @Nullable Source source) {
+    public Delivery probed(Presence probe, @Nullable StanzaSource source) {
         return deliver(probe, source);
     }
 
     /** Installs a client state indication queue, or removes it if null. Stanzas in the previous queue are sent. */
-    public final void queue(@Nullable CsiQueue other) {
+    public final void setCsiQueue(@Nullable CsiQueue other) {
         outbox.queue(other);
     }
 
     /** Returns whether a client state indication queue is installed. */
-    public final boolean hasQueue() {
+    public final boolean hasCsiQueue() {
         return outbox.hasQueue();
     }
 
     @Override
     public final void writable() {
-        if (congestion.isSlow() && keepsUp()) {
+        if (congestion.isSlow() && isKeepingUp()) {
             congestion.end();
         }
     }
@@ -340,11 +341,11 @@ public abstract class Endpoint implements Source, StreamListener {
 
     /** Closes the connection to free its output. A resumable session survives this. On the loop. */
     final void shedConnection() {
-        if (closed || parting) {
+        if (closed || halfClosed) {
             shed();
         } else if (isConnected()) {
             context.meters().shed();
-            giveUp(OUT_OF_MEMORY);
+            abortConnection(OUT_OF_MEMORY);
         } else {
             stream.drop();
         }
@@ -360,7 +361,7 @@ public abstract class Endpoint implements Source, StreamListener {
 
     final void updateReading() {
         if (!closed) {
-            reading(!backpressure.isStopped());
+            setReading(!backpressure.isPaused());
         }
     }
 
@@ -390,70 +391,70 @@ public abstract class Endpoint implements Source, StreamListener {
     }
 
     /** Pauses or resumes reading from the peer. */
-    final void reading(boolean on) {
-        keepAlive.listening(context.nanos());
+    final void setReading(boolean on) {
+        keepAlive.resetIdleTimer(context.nanos());
         stream.reading(on && !pending.isFull());
     }
 
     /** Returns when data was last received from the peer, on the clock of {@link SessionContext#nanos}. */
-    final long lastHeard() {
-        return keepAlive.lastHeard();
+    final long lastReceivedNanos() {
+        return keepAlive.idleSinceNanos();
     }
 
     /**
      * Returns whether data was received from the peer after this time. Received data is noticed with a delay of about a
      * second.
      */
-    final boolean hasSpokenSince(long moment) {
-        return keepAlive.hasSpokenSince(moment);
+    final boolean hasReceivedSince(long moment) {
+        return keepAlive.hasReceivedSince(moment);
     }
 
     // Periodic checks.
 
     /** Disconnects a peer that is not reading or not responding. Called about once a second. */
     public final void tick() {
-        if (closed || parting) {
+        if (closed || halfClosed) {
             return;
         }
         long now = context.nanos();
-        if (stream.heard()) {
-            keepAlive.heard(now);
+        if (stream.receivedSinceLastCheck()) {
+            keepAlive.received(now);
         }
         memory.tick();
         admission.expireShares();
-        second();
+        onTick();
         stateChanged();
         if (closed || !isConnected()) {
             return;
         }
-        StreamError unread = congestion.overdue(now);
-        if (unread != null) {
-            giveUp(unread);
+        StreamError slowReaderError = congestion.slowReaderError(now);
+        if (slowReaderError != null) {
+            abortConnection(slowReaderError);
             return;
         }
-        congestion.relax();
+        congestion.resumeIfCleared();
         // Expire old pause requests, because another node's request to resume reading may have been lost.
-        backpressure.forgetBefore(
-                now - context.limits().slowReader().multipliedBy(2).toNanos());
-        if (!backpressure.isStopped() && !pending.isFull() && !congestion.isSlow()) {
-            lookAfter(keepAlive.due(now));
+        backpressure.expireHoldsBefore(
+                now - context.limits().slowReaderTimeout().multipliedBy(2).toNanos());
+        if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
+            performKeepAlive(keepAlive.nextAction(now));
         }
     }
 
-    private void lookAfter(KeepAlive.Due due) {
+    private void performKeepAlive(KeepAlive.Action due) {
         switch (due) {
             case GIVE_UP -> {
                 context.meters().deadClosed();
-                giveUp(keepAlive.unanswered());
+                abortConnection(keepAlive.timeoutError());
             }
-            case ASK -> ask();
+            case ASK -> ping();
             case KEEP_ALIVE -> stream.keepAlive();
             case NOTHING -> {}
         }
     }
 
     /** Called about once a second, with or without a stream. */
-    protected void second() {}
+    protected void onTick() {}
 
     /** Returns whether the endpoint has a stream. Thread-safe. */
     protected boolean isConnected() {
@@ -461,10 +462,10 @@ public abstract class Endpoint implements Source, StreamListener {
     }
 
     /** Sends a request that the peer must answer, to check that it is alive. */
-    protected abstract void ask();
+    protected abstract void ping();
 
     /** Closes the connection of an unresponsive peer. By default this ends the endpoint. */
-    protected void giveUp(StreamError error) {
+    protected void abortConnection(StreamError error) {
         end(error);
     }
 
@@ -511,19 +512,19 @@ public abstract class Endpoint implements Source, StreamListener {
      * Returns whether the server has ended its side of the stream and only handles the peer's in-flight stanzas.
      * Thread-safe.
      */
-    public final boolean isParting() {
-        return parting;
+    public final boolean isHalfClosed() {
+        return halfClosed;
     }
 
     /**
      * Ends the stream gracefully: nothing more is sent, but the peer's in-flight stanzas are still handled. Runs on the
      * endpoint's event loop.
      */
-    protected final void part(StreamError error) {
-        if (!closed && !parting) {
-            parting = true;
+    protected final void closeGracefully(StreamError error) {
+        if (!closed && !halfClosed) {
+            halfClosed = true;
             disconnected();
-            stream.part(error);
+            stream.closeAfterInFlight(error);
         }
     }
 
@@ -539,14 +540,14 @@ public abstract class Endpoint implements Source, StreamListener {
     public final void closed() {
         if (!closed) {
             closed = true;
-            congestion.letGo();
+            congestion.resumeSources();
             backpressure.clear();
             outbox.queue(null);
             stateChanged();
-            gone();
+            onClosed();
         }
     }
 
     /** Called once, when the endpoint closes. Its stream has closed or is about to. */
-    protected abstract void gone();
+    protected abstract void onClosed();
 }

@@ -3,11 +3,11 @@ package org.trestle.xmpp.session;
 import io.netty.channel.EventLoop;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferWatch;
+import org.trestle.xmpp.stream.BufferListener;
 
 /**
  * Accounts for the memory that one endpoint holds: stanzas that it retains until its peer has them, its state, and the buffers of
- * its stream. Confined to the event loop of the endpoint, except for the methods that the {@link Shedder} reads.
+ * its stream. Confined to the event loop of the endpoint, except for the methods that the {@link SessionShedder} reads.
  */
 public final class EndpointMemory {
     /** Charges are rounded down to this step, so that a healthy session rarely touches a counter that is shared between threads. */
@@ -50,7 +50,7 @@ public final class EndpointMemory {
     }
 
     /** Returns the watch for the endpoint's next stream. The previous stream stays charged until it has closed. */
-    BufferWatch newStream() {
+    BufferListener newStream() {
         buffers = new StreamBuffers(node, endpoint.loop(), this::update);
         update();
         return buffers;

@@ -17,22 +17,22 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /** The endpoints of this node, by their ID in the directory. Thread-safe. */
 public final class Endpoints {
-    private static final Absent NOBODY = new Absent() {
+    private static final Replicas NO_REPLICAS = new Replicas() {
         @Override
-        public boolean keeps(String session) {
+        public boolean hasReplica(String session) {
             return false;
         }
 
         @Override
-        public void tell(String session, Stanza stanza, long entry, int place) {}
+        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {}
     };
 
     private final Map<String, Endpoint> byId = new ConcurrentHashMap<>();
     // Each set is confined to its event loop, so visiting all endpoints costs one task per loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
-    private final AtomicLong changes = new AtomicLong();
-    private volatile Absent absent = NOBODY;
+    private final AtomicLong modificationCount = new AtomicLong();
+    private volatile Replicas replicas = NO_REPLICAS;
     private volatile ToIntFunction<String> lastCommitted = session -> 0;
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
@@ -56,7 +56,7 @@ public final class Endpoints {
     }
 
     /** Runs {@code task} on each event loop that has endpoints, and passes it the endpoints of that loop. */
-    public void each(BiConsumer<EventLoop, Collection<Endpoint>> task) {
+    public void forEachLoop(BiConsumer<EventLoop, Collection<Endpoint>> task) {
         byLoop.forEach((loop, endpoints) -> {
             try {
                 loop.execute(() -> task.accept(loop, List.copyOf(endpoints)));
@@ -103,22 +103,22 @@ public final class Endpoints {
     }
 
     /** The replicas that this node holds as the standby for sessions of other nodes. */
-    public interface Absent {
-        boolean keeps(String session);
+    public interface Replicas {
+        boolean hasReplica(String session);
 
         /**
          * Adds a stanza from the replicated log to the session's replica. The session's own node also delivers it, as
          * long as that node is alive.
          */
-        void tell(String session, Stanza stanza, long entry, int place);
+        void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry);
     }
 
-    public void absent(Absent listener) {
-        absent = listener;
+    public void replicas(Replicas listener) {
+        replicas = listener;
     }
 
-    public Absent absent() {
-        return absent;
+    public Replicas replicas() {
+        return replicas;
     }
 
     /** Marks or unmarks a session as migrating to this node. Stanzas for it are buffered until it is registered. */
@@ -147,15 +147,15 @@ public final class Endpoints {
     }
 
     /**
-     * Invalidates cached lookups, because an endpoint was added or removed, or a {@linkplain Absent replica} was added.
+     * Invalidates cached lookups, because an endpoint was added or removed, or a {@linkplain Replicas replica} was added.
      */
     public void changed() {
-        changes.incrementAndGet();
+        modificationCount.incrementAndGet();
     }
 
     /** Returns a modification count. A cached lookup is valid while this count is unchanged. */
-    public long changes() {
-        return changes.get();
+    public long modificationCount() {
+        return modificationCount.get();
     }
 
     public @Nullable Endpoint get(String id) {
@@ -165,7 +165,7 @@ public final class Endpoints {
     /** Returns an endpoint with this {@link Endpoint#audience} that is not closing, or null if there is none. */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {
-            if (!endpoint.isParting() && endpoint.audience().equals(audience)) {
+            if (!endpoint.isHalfClosed() && endpoint.audience().equals(audience)) {
                 return endpoint;
             }
         }
@@ -182,6 +182,6 @@ public final class Endpoints {
 
     /** Ticks every endpoint on its loop. */
     public void tick() {
-        each((loop, endpoints) -> endpoints.forEach(Endpoint::tick));
+        forEachLoop((loop, endpoints) -> endpoints.forEach(Endpoint::tick));
     }
 }

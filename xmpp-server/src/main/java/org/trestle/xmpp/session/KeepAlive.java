@@ -8,7 +8,7 @@ import org.trestle.xmpp.stream.StreamError;
  */
 final class KeepAlive {
     /** The action that is due for a peer. */
-    enum Due {
+    enum Action {
         NOTHING,
         KEEP_ALIVE,
         ASK,
@@ -16,67 +16,67 @@ final class KeepAlive {
     }
 
     private final SessionLimits limits;
-    private long lastHeard;
-    private boolean hasSpoken;
-    private long lastSpoke;
-    private boolean asked;
-    private boolean keptAlive;
+    private long idleSinceNanos;
+    private boolean hasReceived;
+    private long lastReceivedNanos;
+    private boolean pingSent;
+    private boolean whitespaceSent;
 
     KeepAlive(SessionLimits limits, long now) {
         this.limits = limits;
-        this.lastHeard = now;
+        this.idleSinceNanos = now;
     }
 
     /** Returns when data was last received from the peer, or when the idle timer was last reset. */
-    long lastHeard() {
-        return lastHeard;
+    long idleSinceNanos() {
+        return idleSinceNanos;
     }
 
     /** Returns whether data was received from the peer after this time. */
-    boolean hasSpokenSince(long moment) {
-        return hasSpoken && lastSpoke - moment > 0;
+    boolean hasReceivedSince(long moment) {
+        return hasReceived && lastReceivedNanos - moment > 0;
     }
 
     /** Records that data was received from the peer. */
-    void heard(long now) {
-        lastHeard = now;
-        lastSpoke = now;
-        hasSpoken = true;
-        asked = false;
-        keptAlive = false;
+    void received(long now) {
+        idleSinceNanos = now;
+        lastReceivedNanos = now;
+        hasReceived = true;
+        pingSent = false;
+        whitespaceSent = false;
     }
 
     /** Resets the idle timer, because time during which reading was paused must not count against the peer. */
-    void listening(long now) {
-        lastHeard = now;
+    void resetIdleTimer(long now) {
+        idleSinceNanos = now;
     }
 
     /** Resets the idle timer and any outstanding ping for a new connection. */
     void reconnected(long now) {
-        lastHeard = now;
-        asked = false;
+        idleSinceNanos = now;
+        pingSent = false;
     }
 
-    Due due(long now) {
-        long silent = now - lastHeard;
-        long idle = limits.idle().toNanos();
-        if (asked) {
-            return silent > idle + limits.answer().toNanos() ? Due.GIVE_UP : Due.NOTHING;
+    Action nextAction(long now) {
+        long silent = now - idleSinceNanos;
+        long idle = limits.idleTimeout().toNanos();
+        if (pingSent) {
+            return silent > idle + limits.pingTimeout().toNanos() ? Action.GIVE_UP : Action.NOTHING;
         }
         if (silent > idle) {
-            asked = true;
-            return Due.ASK;
+            pingSent = true;
+            return Action.ASK;
         }
-        if (!keptAlive && silent > idle / 2) {
-            keptAlive = true;
-            return Due.KEEP_ALIVE;
+        if (!whitespaceSent && silent > idle / 2) {
+            whitespaceSent = true;
+            return Action.KEEP_ALIVE;
         }
-        return Due.NOTHING;
+        return Action.NOTHING;
     }
 
-    StreamError unanswered() {
+    StreamError timeoutError() {
         return StreamError.of(
                 StreamError.Condition.CONNECTION_TIMEOUT,
-                "no answer to a ping within " + limits.answer().toSeconds() + " s");
+                "no answer to a ping within " + limits.pingTimeout().toSeconds() + " s");
     }
 }

@@ -23,7 +23,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
     private final Supplier<? extends Collection<String>> configured;
     private final Subscription subscription;
     private volatile Set<String> domains = Set.of();
-    private volatile Consumer<String> gone = domain -> {};
+    private volatile Consumer<String> removalListener = domain -> {};
 
     public LocalDomains(Tables tables, Supplier<? extends Collection<String>> configured) {
         this.tables = tables;
@@ -33,8 +33,8 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
     }
 
     /** Sets the listener for domains that are no longer served. It is called on the thread that applies the log. */
-    public void onGone(Consumer<String> listener) {
-        gone = listener;
+    public void onRemoved(Consumer<String> listener) {
+        removalListener = listener;
     }
 
     /** Reads the configuration and the table again. */
@@ -50,7 +50,7 @@ public final class LocalDomains implements Predicate<String>, AutoCloseable {
         domains = Set.copyOf(fresh);
         for (String domain : before) {
             if (!fresh.contains(domain)) {
-                gone.accept(domain);
+                removalListener.accept(domain);
             }
         }
     }

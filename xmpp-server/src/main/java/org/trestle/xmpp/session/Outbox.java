@@ -18,11 +18,11 @@ final class Outbox {
 
     private final Endpoint endpoint;
     private final QueueAdmission admission;
-    private final Congestion congestion;
+    private final CongestionTracker congestion;
     private final SessionContext context;
     private @Nullable CsiQueue queue;
 
-    Outbox(Endpoint endpoint, QueueAdmission admission, Congestion congestion, SessionContext context) {
+    Outbox(Endpoint endpoint, QueueAdmission admission, CongestionTracker congestion, SessionContext context) {
         this.endpoint = endpoint;
         this.admission = admission;
         this.congestion = congestion;
@@ -30,8 +30,8 @@ final class Outbox {
     }
 
     /** See {@link Endpoint#deliver(Stanza, Source, boolean, Priority)}. */
-    Delivery deliver(Stanza stanza, @Nullable Source source, boolean copy, @Nullable Priority sender) {
-        if (isOver()) {
+    Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
+        if (isClosing()) {
             return Delivery.CLOSED;
         }
         boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
@@ -41,7 +41,7 @@ final class Outbox {
         }
         CsiQueue waiting = queue;
         if (waiting != null) {
-            if (!admission.isUnderPressure() && waiting.keeps(stanza)) {
+            if (!admission.isUnderPressure() && waiting.defer(stanza)) {
                 endpoint.stateChanged();
                 return Delivery.TAKEN;
             }
@@ -50,12 +50,12 @@ final class Outbox {
         return send(stanza, source, copy, refusable);
     }
 
-    private boolean isOver() {
-        return endpoint.isClosed() || endpoint.isParting();
+    private boolean isClosing() {
+        return endpoint.isClosed() || endpoint.isHalfClosed();
     }
 
-    private Delivery send(Stanza stanza, @Nullable Source source, boolean copy, boolean refusable) {
-        if (isOver()) {
+    private Delivery send(Stanza stanza, @Nullable StanzaSource source, boolean copy, boolean refusable) {
+        if (isClosing()) {
             return Delivery.CLOSED;
         }
         if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {

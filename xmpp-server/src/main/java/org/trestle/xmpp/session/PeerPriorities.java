@@ -43,7 +43,7 @@ public final class PeerPriorities {
             return Priority.RESERVED; // The server itself.
         }
         String name = account.toString();
-        if (accounts.isAnonymous(name) || accounts.standing(name).expiry() != null) {
+        if (accounts.isAnonymous(name) || accounts.status(name).expiry() != null) {
             return Priority.ANONYMOUS;
         }
         return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
  */
 public final class PendingUnbinds {
     private final BooleanSupplier serving;
-    private final Map<String, CompletableFuture<Boolean>> underWay = new ConcurrentHashMap<>();
-    private final Map<String, Supplier<? extends CompletionStage<Void>>> kept = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
+    private final Map<String, Supplier<? extends CompletionStage<Void>>> toRetry = new ConcurrentHashMap<>();
 
     /** @param serving whether this node is serving; retries are suspended while it is not */
     public PendingUnbinds(BooleanSupplier serving) {
@@ -27,33 +27,33 @@ public final class PendingUnbinds {
      *
      * @param id the ID of the endpoint
      */
-    public void giveBack(String id, Supplier<? extends CompletionStage<Void>> attempt) {
+    public void unbind(String id, Supplier<? extends CompletionStage<Void>> attempt) {
         CompletableFuture<Boolean> attempted = new CompletableFuture<>();
-        underWay.put(id, attempted);
+        inFlight.put(id, attempted);
         attempt.get().whenComplete((done, failed) -> {
-            underWay.remove(id);
+            inFlight.remove(id);
             attempted.complete(failed == null);
             if (failed != null) {
-                kept.put(id, attempt);
+                toRetry.put(id, attempt);
             }
         });
     }
 
     /** Called about once a second. */
     public void tick() {
-        if (!kept.isEmpty() && serving.getAsBoolean()) {
-            Map<String, Supplier<? extends CompletionStage<Void>>> now = Map.copyOf(kept);
-            kept.keySet().removeAll(now.keySet());
-            now.forEach(this::giveBack);
+        if (!toRetry.isEmpty() && serving.getAsBoolean()) {
+            Map<String, Supplier<? extends CompletionStage<Void>>> now = Map.copyOf(toRetry);
+            toRetry.keySet().removeAll(now.keySet());
+            now.forEach(this::unbind);
         }
     }
 
     /** Completes when all attempts that are now in flight have succeeded or failed. */
     public CompletionStage<Void> settled() {
-        return CompletableFuture.allOf(underWay.values().toArray(CompletableFuture[]::new));
+        return CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
     }
 
     public int size() {
-        return kept.size();
+        return toRetry.size();
     }
 }

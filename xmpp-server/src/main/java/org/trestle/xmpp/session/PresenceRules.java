@@ -14,7 +14,7 @@ public interface PresenceRules {
      * @param presence available or unavailable presence from the session's full JID
      * @param initial whether the session was not available before
      */
-    void announced(ClientSession session, Presence presence, boolean initial);
+    void broadcast(ClientSession session, Presence presence, boolean initial);
 
     /**
      * Handles a client's subscription stanza (RFC 6121 3). Runs on the session's event loop.
@@ -27,7 +27,7 @@ public interface PresenceRules {
      * Called on the session's event loop after it has migrated here. Its client may have missed changes that were
      * committed during the migration.
      */
-    default void returned(ClientSession session) {}
+    default void migrated(ClientSession session) {}
 
     /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);

@@ -32,7 +32,7 @@ final class QueueAdmission {
 
     private final Endpoint endpoint;
     private final EndpointMemory memory;
-    private final Congestion congestion;
+    private final CongestionTracker congestion;
     private final SessionMemory node;
     private final long queueLimit;
 
@@ -41,13 +41,13 @@ final class QueueAdmission {
 
     private @Nullable AnonymousShares shares;
 
-    QueueAdmission(Endpoint endpoint, EndpointMemory memory, Congestion congestion, SessionContext context) {
+    QueueAdmission(Endpoint endpoint, EndpointMemory memory, CongestionTracker congestion, SessionContext context) {
         this.endpoint = endpoint;
         this.memory = memory;
         this.congestion = congestion;
         this.node = context.memory();
-        ManagementLimits management = context.limits().management();
-        this.queueLimit = Math.min(management.bytes(), context.limits().excess());
+        StreamManagementLimits management = context.limits().management();
+        this.queueLimit = Math.min(management.bytes(), context.limits().maxExcessBytes());
         this.minCost = queueLimit / management.stanzas();
     }
 

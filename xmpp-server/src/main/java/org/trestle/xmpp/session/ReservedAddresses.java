@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.Subscriber;
+import org.trestle.auth.attempts.AddressKey;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
@@ -46,7 +46,7 @@ public final class ReservedAddresses implements Predicate<InetAddress>, AutoClos
     static CompletionStage<?> record(Tables tables, BareJid account, InetAddress peer) {
         Row row = tables.get(TABLE, account.toString());
         List<String> addresses = new ArrayList<>(addresses(row));
-        String address = Subscriber.of(peer);
+        String address = AddressKey.of(peer);
         if (addresses.contains(address)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -67,7 +67,7 @@ public final class ReservedAddresses implements Predicate<InetAddress>, AutoClos
         if (byAccount.isEmpty()) {
             return false;
         }
-        String address = Subscriber.of(peer);
+        String address = AddressKey.of(peer);
         return byAccount.values().stream().anyMatch(addresses -> addresses.contains(address));
     }
 

@@ -24,26 +24,26 @@ final class Resumption implements StreamManagement {
     /**
      * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
      */
-    private static final int ASK_STANZAS = 16;
+    private static final int ACK_REQUEST_STANZAS = 16;
 
-    private static final int ASK_BYTES = 64 * 1024;
+    private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
     private final ClientSession session;
     private final SessionContext context;
-    private final ManagementLimits limits;
-    private final Unacknowledged unacknowledged;
-    private final SessionReport report;
+    private final StreamManagementLimits limits;
+    private final UnacknowledgedQueue unacknowledged;
+    private final ReplicaWriter replicaWriter;
     /** The stanzas delivered while the replica of a migrating session is in transit; null at all other times. */
-    private @Nullable List<Early> early;
+    private @Nullable List<EarlyStanza> early;
 
-    private @Nullable Withheld withheld;
+    private @Nullable UnreplicatedStanzas unreplicated;
     private boolean enabled;
-    private volatile Duration time = Duration.ZERO;
-    private final Taken taken;
+    private volatile Duration timeout = Duration.ZERO;
+    private final InboundAckTracker inbound;
     private boolean requested;
     private boolean resending;
     private long requestedAt;
-    private volatile boolean away;
+    private volatile boolean detached;
     private int outages;
     private Timers.@Nullable Timer end;
 
@@ -51,9 +51,9 @@ final class Resumption implements StreamManagement {
         this.session = session;
         this.context = context;
         this.limits = context.limits().management();
-        this.unacknowledged = new Unacknowledged(session.memory());
-        this.report = new SessionReport(session, context.copies());
-        this.taken = new Taken(session, context, report);
+        this.unacknowledged = new UnacknowledgedQueue(session.memory());
+        this.replicaWriter = new ReplicaWriter(session, context.replication());
+        this.inbound = new InboundAckTracker(session, context, replicaWriter);
     }
 
     @Override
@@ -62,15 +62,15 @@ final class Resumption implements StreamManagement {
             return null;
         }
         enabled = true;
-        taken.begin();
+        inbound.begin();
         if (!resume || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }
         Duration asked = Duration.ofSeconds(seconds);
-        Duration most = session.resumable();
-        time = seconds == 0 || asked.compareTo(most) > 0 ? most : asked;
-        report.begin();
-        return new Enabled(Returning.nameOf(session), (int) time.toSeconds());
+        Duration limit = session.maxResumptionTime();
+        timeout = seconds == 0 || asked.compareTo(limit) > 0 ? limit : asked;
+        replicaWriter.begin();
+        return new Enabled(SessionMigration.resumptionId(session), (int) timeout.toSeconds());
     }
 
     @Override
@@ -80,59 +80,59 @@ final class Resumption implements StreamManagement {
 
     @Override
     public int handled() {
-        return enabled ? taken.handled() : 0;
+        return enabled ? inbound.handled() : 0;
     }
 
     @Override
-    public void whenSafe(IntConsumer task) {
-        taken.whenSafe(task);
+    public void whenDurable(IntConsumer task) {
+        inbound.whenSafe(task);
     }
 
-    Taken taken() {
-        return taken;
+    InboundAckTracker inbound() {
+        return inbound;
     }
 
-    SessionReport report() {
-        return report;
+    ReplicaWriter replicaWriter() {
+        return replicaWriter;
     }
 
-    Duration time() {
-        return time;
+    Duration timeout() {
+        return timeout;
     }
 
     /** Returns whether the session can outlive its connection. */
     boolean isResumable() {
-        return !time.isZero();
+        return !timeout.isZero();
     }
 
     /** Returns whether the session currently has no connection. */
-    boolean isAway() {
-        return away;
+    boolean isDetached() {
+        return detached;
     }
 
     /**
      * Sends a stanza and keeps it until the client acknowledges it. Returns false if stream management is off and the
      * stream has closed.
      */
-    boolean write(Stanza stanza, @Nullable Source source, boolean copy) {
-        List<Early> waiting = early;
+    boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
+        List<EarlyStanza> waiting = early;
         if (!enabled && waiting == null) {
             return session.stream().send(stanza);
         }
-        Unacknowledged.Sent sent = new Unacknowledged.Sent(
+        UnacknowledgedQueue.Sent sent = new UnacknowledgedQueue.Sent(
                 stanza, copy, context.timers().now(), context.position().getAsLong());
         if (waiting != null) {
-            waiting.add(new Early(sent, report.sender(), report.number()));
+            waiting.add(new EarlyStanza(sent, replicaWriter.sender(), replicaWriter.number()));
             session.memory().retain(stanza);
-            report.from("", 0);
+            replicaWriter.from("", 0);
             return true;
         }
         unacknowledged.add(sent);
-        report.sent(sent, source);
-        if (!away) {
+        replicaWriter.sent(sent, source);
+        if (!detached) {
             send(stanza);
-        } else if (isCrowded()) {
-            context.meters().crowded();
+        } else if (isQueueFull()) {
+            context.meters().detachedQueueFull();
             session.end(null);
         }
         return true;
@@ -143,50 +143,52 @@ final class Resumption implements StreamManagement {
             sendNow(stanza);
             return;
         }
-        Withheld waiting = withheld == null ? new Withheld(this::sendNow) : withheld;
-        withheld = waiting;
+        UnreplicatedStanzas waiting = unreplicated == null ? new UnreplicatedStanzas(this::sendNow) : unreplicated;
+        unreplicated = waiting;
         waiting.add(stanza);
-        context.copies().whenKnown(session, waiting);
+        context.replication().whenReplicated(session, waiting);
     }
 
     private void sendNow(Stanza stanza) {
         session.stream().send(stanza);
-        askWhenMany();
+        requestAckIfDue();
     }
 
     @Override
     public void ending() {
-        while (withheld != null && withheld.size() > 0) {
-            withheld.run();
+        while (unreplicated != null && unreplicated.size() > 0) {
+            unreplicated.run();
         }
     }
 
-    private void streamGone() {
-        if (withheld != null) {
-            withheld.forget();
-            withheld = null;
+    private void discardUnreplicated() {
+        if (unreplicated != null) {
+            unreplicated.clear();
+            unreplicated = null;
         }
     }
 
     /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged. */
-    private void askWhenMany() {
-        int given = unacknowledged.size() - (withheld == null ? 0 : withheld.size());
-        if (!requested && !resending && (given >= ASK_STANZAS || (given > 0 && unacknowledged.bytes() >= ASK_BYTES))) {
-            ask();
+    private void requestAckIfDue() {
+        int written = unacknowledged.size() - (unreplicated == null ? 0 : unreplicated.size());
+        if (!requested
+                && !resending
+                && (written >= ACK_REQUEST_STANZAS || (written > 0 && unacknowledged.bytes() >= ACK_REQUEST_BYTES))) {
+            requestAck();
         }
     }
 
     /** Requests an acknowledgement from the client. */
-    void ask() {
+    void requestAck() {
         requested = true;
         requestedAt = context.nanos();
-        session.stream().request();
+        session.stream().requestAcknowledgement();
     }
 
     /** Requests an acknowledgement, unless a request is outstanding. */
-    void askOnce() {
+    void requestAckOnce() {
         if (enabled && !requested) {
-            ask();
+            requestAck();
         }
     }
 
@@ -195,22 +197,22 @@ final class Resumption implements StreamManagement {
      * outstanding and stanzas are unacknowledged, this sends one. Called about once a second.
      */
     boolean isOverdue() {
-        if (!enabled || away) {
+        if (!enabled || detached) {
             return false;
         }
         if (requested) {
             long now = context.nanos();
-            long most = context.limits().answer().toNanos();
-            return now - requestedAt > most && now - session.lastHeard() > most;
+            long limit = context.limits().pingTimeout().toNanos();
+            return now - requestedAt > limit && now - session.lastReceivedNanos() > limit;
         }
         if (unacknowledged.size() > 0) {
-            ask();
+            requestAck();
         }
         return false;
     }
 
     /** Returns whether the client has acknowledged every stanza. */
-    boolean hasAll() {
+    boolean isFullyAcknowledged() {
         return unacknowledged.size() == 0;
     }
 
@@ -219,12 +221,12 @@ final class Resumption implements StreamManagement {
     }
 
     /** Returns whether the client has acknowledged at least {@code count} stanzas. */
-    boolean has(int count) {
+    boolean hasAcknowledged(int count) {
         return unacknowledged.acknowledged() - count >= 0;
     }
 
-    /** Returns whether the unacknowledged stanzas have reached one of the {@link ManagementLimits}. */
-    boolean isCrowded() {
+    /** Returns whether the unacknowledged stanzas have reached one of the {@link StreamManagementLimits}. */
+    boolean isQueueFull() {
         return unacknowledged.size() >= limits.stanzas() || unacknowledged.bytes() >= limits.bytes();
     }
 
@@ -234,12 +236,12 @@ final class Resumption implements StreamManagement {
             return tooHigh(count);
         }
         // A client can claim stanzas that are still withheld. They are no longer charged, so they must not stay here.
-        while (withheld != null && withheld.size() > unacknowledged.size()) {
-            withheld.run();
+        while (unreplicated != null && unreplicated.size() > unacknowledged.size()) {
+            unreplicated.run();
         }
         requested = false;
-        report.counted();
-        askWhenMany();
+        replicaWriter.countsChanged();
+        requestAckIfDue();
         session.writable();
         return null;
     }
@@ -247,7 +249,7 @@ final class Resumption implements StreamManagement {
     // Replication and migration between nodes.
 
     /** Buffers outbound stanzas until the replica of this migrating session has been restored. */
-    void awaitCopy() {
+    void awaitReplica() {
         early = new ArrayList<>();
     }
 
@@ -257,10 +259,10 @@ final class Resumption implements StreamManagement {
      */
     boolean isNew(String sender, int number) {
         if (early != null) {
-            report.from(sender, number);
+            replicaWriter.from(sender, number);
             return true;
         }
-        return report.isNew(sender, number);
+        return replicaWriter.isNew(sender, number);
     }
 
     /**
@@ -268,25 +270,25 @@ final class Resumption implements StreamManagement {
      *
      * @param acknowledged the number of stanzas that the client reports as received, or null if it is not connected
      */
-    void restore(SessionCopy copy, SessionState state, @Nullable Integer acknowledged) {
+    void restore(SessionReplica copy, SessionState state, @Nullable Integer acknowledged) {
         enabled = true;
-        time = Duration.ofSeconds(state.seconds());
-        taken.restore(state.uncounted(), copy.handled(), copy.committed());
+        timeout = Duration.ofSeconds(state.resumptionSeconds());
+        inbound.restore(state.uncounted(), copy.handled(), copy.committed());
         unacknowledged.restore(
                 copy.acknowledged(),
                 copy.unacknowledged(),
                 acknowledged,
                 context.timers().now());
-        report.restore(copy);
-        for (Early each : Early.inOrder(drainEarly())) {
-            if (each.number() == 0 || report.isNew(each.sender(), each.number())) {
+        replicaWriter.restore(copy);
+        for (EarlyStanza each : EarlyStanza.inOrder(drainEarly())) {
+            if (each.sequenceNumber() == 0 || replicaWriter.isNew(each.sender(), each.sequenceNumber())) {
                 unacknowledged.add(each.sent());
             }
         }
-        report.from("", 0);
-        report.begin();
+        replicaWriter.from("", 0);
+        replicaWriter.begin();
         if (acknowledged == null) {
-            lost();
+            detach();
         } else {
             resend();
         }
@@ -297,44 +299,44 @@ final class Resumption implements StreamManagement {
      * their recipients' nodes have not acknowledged. The client must resend those, because later stanzas would
      * otherwise overtake them.
      */
-    SessionCopy copy() {
-        SessionCopy copy = report.copy(taken.had(), unacknowledged.acknowledged());
-        copy.committed(taken.committed());
+    SessionReplica copy() {
+        SessionReplica copy = replicaWriter.copy(inbound.delivered(), unacknowledged.acknowledged());
+        copy.committed(inbound.committed());
         unacknowledged.all().forEach(copy::add);
-        copy.add(context.switchboard().presentTo(session));
+        copy.add(context.router().presenceSenders(session));
         return copy;
     }
 
-    void writeReport() {
-        report.write(taken.had(), unacknowledged.acknowledged());
+    void writeReplicationRecords() {
+        replicaWriter.write(inbound.delivered(), unacknowledged.acknowledged());
     }
 
     /** Returns the error for a client that acknowledges more stanzas than it was sent (XEP-0198 6). */
     private StreamError tooHigh(int count) {
         String sent = Integer.toUnsignedString(unacknowledged.sent());
-        String said = Integer.toUnsignedString(count);
+        String claimed = Integer.toUnsignedString(count);
         return new StreamError(
                 StreamError.Condition.UNDEFINED_CONDITION,
-                "You acknowledged " + said + " stanzas, but I only sent you " + sent + " so far.",
+                "You acknowledged " + claimed + " stanzas, but I only sent you " + sent + " so far.",
                 null,
                 Element.of("handled-count-too-high", Namespaces.STREAM_MANAGEMENT)
-                        .attribute("h", said)
+                        .attribute("h", claimed)
                         .attribute("send-count", sent)
                         .build());
     }
 
     /** Detaches the session from its lost connection and starts the resumption timeout. */
-    void lost() {
-        streamGone();
-        away = true;
+    void detach() {
+        discardUnreplicated();
+        detached = true;
         requested = false;
         int outage = ++outages;
         end = context.timers()
                 .after(
-                        time,
+                        timeout,
                         () -> session.onLoop(() -> {
-                            if (away && outage == outages) {
-                                context.meters().resumptionOver();
+                            if (detached && outage == outages) {
+                                context.meters().resumptionExpired();
                                 session.end(null);
                             }
                         }));
@@ -355,20 +357,20 @@ final class Resumption implements StreamManagement {
         if (error != null) {
             return new ResumeResult.Broken(error);
         }
-        if (!away) {
+        if (!detached) {
             session.disconnected();
             session.stream()
                     .abandon(StreamError.of(
                             StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
         }
-        away = false;
+        detached = false;
         requested = false;
         cancel();
         session.reconnected(other);
         resend();
-        session.queue(null);
+        session.setCsiQueue(null);
         context.meters().resumed();
-        return new ResumeResult.Resumed(session, taken.again());
+        return new ResumeResult.Resumed(session, inbound.acknowledgeAllOnResume());
     }
 
     /**
@@ -376,32 +378,32 @@ final class Resumption implements StreamManagement {
      * the response to {@code <resume/>}, which the stanzas wait for.
      */
     private void resend() {
-        streamGone();
+        discardUnreplicated();
         resending = true;
         unacknowledged.all().forEach(sent -> send(sent.stanza()));
         resending = false;
     }
 
     /** Discards the queued stanzas of a session that has moved to another node. */
-    void forget() {
-        streamGone();
+    void discard() {
+        discardUnreplicated();
         cancel();
         unacknowledged.drain();
         drainEarly();
     }
 
-    private List<Early> drainEarly() {
-        List<Early> waiting = early == null ? List.of() : early;
+    private List<EarlyStanza> drainEarly() {
+        List<EarlyStanza> waiting = early == null ? List.of() : early;
         early = null;
         waiting.forEach(each -> session.memory().release(each.sent().stanza()));
         return waiting;
     }
 
     /** Ends the session and returns the stanzas that the client may not have received. */
-    List<Unacknowledged.Sent> end() {
+    List<UnacknowledgedQueue.Sent> end() {
         cancel();
-        report.end();
-        List<Unacknowledged.Sent> left = new ArrayList<>(unacknowledged.drain());
+        replicaWriter.end();
+        List<UnacknowledgedQueue.Sent> left = new ArrayList<>(unacknowledged.drain());
         drainEarly().forEach(each -> left.add(each.sent()));
         return left;
     }

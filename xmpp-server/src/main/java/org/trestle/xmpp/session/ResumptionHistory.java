@@ -11,36 +11,36 @@ import org.trestle.xmpp.jid.BareJid;
  */
 final class ResumptionHistory {
 
-    private record Past(BareJid account, int taken) {}
+    private record EndedSession(BareJid account, int handledCount) {}
 
-    private final Map<String, Past> byId;
+    private final Map<String, EndedSession> byId;
 
-    /** @param most the number of sessions to remember */
-    ResumptionHistory(int most) {
+    /** @param maxSessions the number of sessions to remember */
+    ResumptionHistory(int maxSessions) {
         byId = new LinkedHashMap<>() {
             @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Past> eldest) {
-                return size() > most;
+            protected boolean removeEldestEntry(Map.Entry<String, EndedSession> eldest) {
+                return size() > maxSessions;
             }
         };
     }
 
     void add(ClientSession session) {
-        Integer taken = session.taken();
-        if (taken != null) {
+        Integer handledCount = session.handledCount();
+        if (handledCount != null) {
             synchronized (byId) {
-                byId.put(session.id(), new Past(session.address().bareJid(), taken));
+                byId.put(session.id(), new EndedSession(session.address().bareJid(), handledCount));
             }
         }
     }
 
     /** Returns the handled count of a session, or null if the session is unknown or belongs to another account. */
     @Nullable
-    Integer taken(String id, BareJid account) {
-        Past past;
+    Integer handledCount(String id, BareJid account) {
+        EndedSession ended;
         synchronized (byId) {
-            past = byId.get(id);
+            ended = byId.get(id);
         }
-        return past != null && past.account().equals(account) ? past.taken() : null;
+        return ended != null && ended.account().equals(account) ? ended.handledCount() : null;
     }
 }

@@ -2,24 +2,24 @@ package org.trestle.xmpp.session;
 
 import java.util.function.LongSupplier;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 
 /**
  * The dependencies that all endpoints of a node share.
  *
  * @param position the log index up to which this node has applied the directory; see
- *     {@link org.trestle.cluster.api.Directory#position}
+ *     {@link org.trestle.cluster.api.Directory#appliedIndex}
  */
 public record SessionContext(
-        Switchboard switchboard,
+        StanzaRouter router,
         PresenceRules rules,
-        Nonzas nonzas,
+        NonzaHandler nonzas,
         SessionLimits limits,
         Timers timers,
         LongSupplier position,
         SessionMeters meters,
-        LoginWatch logins,
-        Copies copies,
+        LoginListener logins,
+        SessionReplication replication,
         PeerPriorities priorities,
         SessionMemory memory) {
 

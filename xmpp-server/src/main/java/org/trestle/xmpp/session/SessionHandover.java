@@ -24,7 +24,7 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.jid.FullJid;
-import org.trestle.xmpp.stanza.StanzaBytes;
+import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
  * Moves detached sessions off a node that is draining or stopping, and adopts those of other such nodes. The draining node
@@ -80,7 +80,7 @@ public final class SessionHandover {
         this.context = sessions.context();
         this.draining = new DrainingNodes(cluster.tables());
         this.loops = loops;
-        cluster.questions().answer(ADOPT, request -> adopt(read(request)).thenApply(answer -> new byte[] {answer}));
+        cluster.rpc().register(ADOPT, request -> adopt(read(request)).thenApply(answer -> new byte[] {answer}));
     }
 
     private CompletionStage<Byte> adopt(Binding from) {
@@ -96,7 +96,7 @@ public final class SessionHandover {
         if (on && before == null) {
             watching = cluster.directory().listen(new Directory.Listener() {
                 @Override
-                public void waits(Binding before, Binding after) {
+                public void suspended(Binding before, Binding after) {
                     if (after.node().equals(cluster.self())) {
                         inherited.put(after.session(), after);
                     }
@@ -120,7 +120,7 @@ public final class SessionHandover {
 
     /** Whether sessions can continue on another node. A node has a standby exactly if a peer accepts sessions. */
     public boolean isPossible() {
-        return context.copies().isOn();
+        return context.replication().hasStandby();
     }
 
     /** Whether all members support adoption. */
@@ -143,7 +143,7 @@ public final class SessionHandover {
             if (here != null
                     && here.session().equals(session.id())
                     && here.node().equals(cluster.self())
-                    && session.isWaiting()
+                    && session.isDetached()
                     && (overdue || session.isSettled())) {
                 session.offered();
                 request(here);
@@ -167,12 +167,14 @@ public final class SessionHandover {
                         !isUnchanged(each.destination) || context.nanos() - each.nanos > RESTORE_TIMEOUT.toNanos());
         departures.forEach((id, departure) -> {
             if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(id)) {
-                context.copies().has(departure.destination.node(), id).whenComplete((restored, failed) -> {
-                    if (Boolean.TRUE.equals(restored)) {
-                        departures.remove(id, departure);
-                    }
-                    inFlight.remove(id);
-                });
+                context.replication()
+                        .hostsSession(departure.destination.node(), id)
+                        .whenComplete((restored, failed) -> {
+                            if (Boolean.TRUE.equals(restored)) {
+                                departures.remove(id, departure);
+                            }
+                            inFlight.remove(id);
+                        });
             }
         });
     }
@@ -192,7 +194,7 @@ public final class SessionHandover {
             return;
         }
         NodeId peer = peers.get(Math.floorMod(turn.getAndIncrement(), peers.size()));
-        cluster.questions().ask(peer, ADOPT, write(here)).whenComplete((answer, failed) -> {
+        cluster.rpc().call(peer, ADOPT, write(here)).whenComplete((answer, failed) -> {
             if (failed != null || answer.length != 1 || answer[0] == REFUSED) {
                 LOG.debug("node {} did not adopt a session: {}", peer, failed == null ? "refused" : failed.toString());
                 refusedAt.put(peer, context.nanos());
@@ -229,10 +231,10 @@ public final class SessionHandover {
 
     private static byte[] write(Binding binding) {
         ByteBuf out = Unpooled.buffer();
-        StanzaBytes.text(out, binding.account());
-        StanzaBytes.text(out, binding.resource());
-        StanzaBytes.text(out, binding.node().value());
-        StanzaBytes.text(out, binding.session());
+        StanzaCodec.text(out, binding.account());
+        StanzaCodec.text(out, binding.resource());
+        StanzaCodec.text(out, binding.node().value());
+        StanzaCodec.text(out, binding.session());
         return ByteBufUtil.getBytes(out.writeBoolean(binding.waiting()));
     }
 
@@ -240,10 +242,10 @@ public final class SessionHandover {
     private static Binding read(byte[] request) {
         ByteBuf in = Unpooled.wrappedBuffer(request);
         return new Binding(
-                StanzaBytes.text(in),
-                StanzaBytes.text(in),
-                new NodeId(StanzaBytes.text(in)),
-                StanzaBytes.text(in),
+                StanzaCodec.text(in),
+                StanzaCodec.text(in),
+                new NodeId(StanzaCodec.text(in)),
+                StanzaCodec.text(in),
                 new byte[0],
                 0,
                 in.readBoolean());

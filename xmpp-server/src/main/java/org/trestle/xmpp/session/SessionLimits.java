@@ -8,16 +8,16 @@ import java.time.Duration;
  * @param maxSessions the sessions of one account in the whole cluster; further bindings are refused (setting
  *     {@code max_sessions})
  * @param maxDirected the recipients of one session's directed presence; presence to further addresses is bounced
- * @param excess the bytes that are still written to a stream after it has become unwritable; further stanzas are
+ * @param maxExcessBytes the bytes that are still written to a stream after it has become unwritable; further stanzas are
  *     bounced. This must be less than the stream's own limit (maxWaiting), which would close it
- * @param presences the senders whose presence is tracked for one recipient; further presence is delivered but not
+ * @param maxTrackedPresences the senders whose presence is tracked for one recipient; further presence is delivered but not
  *     tracked
- * @param hold the longest continuous pause of a sender with slow recipients; afterwards its stanzas for them are queued
- *     up to {@code excess} or bounced
- * @param slowReader how long a peer may leave its stream unread before it is disconnected
- * @param idle how long a peer may be silent before it is pinged (XEP-0199); whitespace counts as activity (RFC 6120
+ * @param maxPause the longest continuous pause of a sender with slow recipients; afterwards its stanzas for them are queued
+ *     up to {@code maxExcessBytes} or bounced
+ * @param slowReaderTimeout how long a peer may leave its stream unread before it is disconnected
+ * @param idleTimeout how long a peer may be silent before it is pinged (XEP-0199); whitespace counts as activity (RFC 6120
  *     4.6.1), and the server sends a whitespace keepalive after half of this time
- * @param answer how long the peer may take to answer a ping
+ * @param pingTimeout how long the peer may take to answer a ping
  * @param management the limits of sessions with stream management
  * @param memory the limits of all endpoints of the node together
  * @param capacity how many sessions the node admits
@@ -25,13 +25,13 @@ import java.time.Duration;
 public record SessionLimits(
         int maxSessions,
         int maxDirected,
-        int excess,
-        int presences,
-        Duration hold,
-        Duration slowReader,
-        Duration idle,
-        Duration answer,
-        ManagementLimits management,
+        int maxExcessBytes,
+        int maxTrackedPresences,
+        Duration maxPause,
+        Duration slowReaderTimeout,
+        Duration idleTimeout,
+        Duration pingTimeout,
+        StreamManagementLimits management,
         MemoryLimits memory,
         SessionCapacity capacity) {
 
@@ -50,35 +50,44 @@ public record SessionLimits(
     public SessionLimits(
             int maxSessions,
             int maxDirected,
-            int excess,
-            int presences,
-            Duration hold,
-            Duration slowReader,
-            Duration idle,
-            Duration answer) {
-        this(maxSessions, maxDirected, excess, presences, hold, slowReader, idle, answer, ManagementLimits.DEFAULT);
+            int maxExcessBytes,
+            int maxTrackedPresences,
+            Duration maxPause,
+            Duration slowReaderTimeout,
+            Duration idleTimeout,
+            Duration pingTimeout) {
+        this(
+                maxSessions,
+                maxDirected,
+                maxExcessBytes,
+                maxTrackedPresences,
+                maxPause,
+                slowReaderTimeout,
+                idleTimeout,
+                pingTimeout,
+                StreamManagementLimits.DEFAULT);
     }
 
     /** Uses the memory limits that follow from the size of the heap. */
     public SessionLimits(
             int maxSessions,
             int maxDirected,
-            int excess,
-            int presences,
-            Duration hold,
-            Duration slowReader,
-            Duration idle,
-            Duration answer,
-            ManagementLimits management) {
+            int maxExcessBytes,
+            int maxTrackedPresences,
+            Duration maxPause,
+            Duration slowReaderTimeout,
+            Duration idleTimeout,
+            Duration pingTimeout,
+            StreamManagementLimits management) {
         this(
                 maxSessions,
                 maxDirected,
-                excess,
-                presences,
-                hold,
-                slowReader,
-                idle,
-                answer,
+                maxExcessBytes,
+                maxTrackedPresences,
+                maxPause,
+                slowReaderTimeout,
+                idleTimeout,
+                pingTimeout,
                 management,
                 MemoryLimits.DEFAULT,
                 SessionCapacity.DEFAULT);
@@ -86,11 +95,21 @@ public record SessionLimits(
 
     public SessionLimits withCapacity(SessionCapacity other) {
         return new SessionLimits(
-                maxSessions, maxDirected, excess, presences, hold, slowReader, idle, answer, management, memory, other);
+                maxSessions,
+                maxDirected,
+                maxExcessBytes,
+                maxTrackedPresences,
+                maxPause,
+                slowReaderTimeout,
+                idleTimeout,
+                pingTimeout,
+                management,
+                memory,
+                other);
     }
 
     public SessionLimits {
-        if (maxSessions < 1 || maxDirected < 1 || excess < 1 || presences < 1) {
+        if (maxSessions < 1 || maxDirected < 1 || maxExcessBytes < 1 || maxTrackedPresences < 1) {
             throw new IllegalArgumentException("limits of sessions must be at least 1");
         }
     }

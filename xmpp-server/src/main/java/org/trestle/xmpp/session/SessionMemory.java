@@ -22,8 +22,8 @@ public final class SessionMemory {
     private final Budget output;
     private final Budget routing;
     private final Budget replicas;
-    private final Shedder heapShedder;
-    private final Shedder outputShedder;
+    private final SessionShedder heapShedder;
+    private final SessionShedder outputShedder;
     private final long maxAccountBytes;
 
     /** For each account, the bytes by which its queues on this node exceed a small backlog. */
@@ -38,8 +38,8 @@ public final class SessionMemory {
         output = new Budget(Resource.SESSION_OUTPUT, memory.output(), registry);
         routing = new Budget(Resource.ROUTING_QUEUES, memory.routing(), registry);
         replicas = new Budget(Resource.SESSION_REPLICAS, memory.replicas(), registry);
-        heapShedder = new Shedder(heap, endpoints, EndpointMemory::heapWeight, Endpoint::shed);
-        outputShedder = new Shedder(output, endpoints, EndpointMemory::outputWeight, Endpoint::shedConnection);
+        heapShedder = new SessionShedder(heap, endpoints, EndpointMemory::heapWeight, Endpoint::shed);
+        outputShedder = new SessionShedder(output, endpoints, EndpointMemory::outputWeight, Endpoint::shedConnection);
         maxAccountBytes =
                 Math.max(percent(heap, ACCOUNT_PERCENT), limits.management().bytes() * 5L / 4);
     }
@@ -92,7 +92,7 @@ public final class SessionMemory {
         charge(output, outputShedder, bytes, loop);
     }
 
-    private static void charge(Budget budget, Shedder shedder, long bytes, EventLoop loop) {
+    private static void charge(Budget budget, SessionShedder shedder, long bytes, EventLoop loop) {
         if (bytes > 0) {
             budget.acquire(bytes);
             shedder.charged(loop);

@@ -18,11 +18,11 @@ public final class SessionMeters {
     private final Counter lost;
     private final Counter resumed;
     private final Counter notResumed;
-    private final Counter resumptionOver;
-    private final Counter crowded;
+    private final Counter resumptionExpired;
+    private final Counter detachedQueueFull;
     private final Counter lateTask;
     private final Counter conflicts;
-    private final Counter strayFrom;
+    private final Counter invalidFrom;
     private final Counter refused;
 
     public SessionMeters(MeterRegistry registry) {
@@ -41,11 +41,11 @@ public final class SessionMeters {
         lost = registry.counter("xmpp.resumption", "event", "lost");
         resumed = registry.counter("xmpp.resumption", "event", "resumed");
         notResumed = registry.counter("xmpp.resumption", "event", "refused");
-        resumptionOver = registry.counter("xmpp.resumption", "event", "too-late");
-        crowded = registry.counter("xmpp.resumption", "event", "crowded");
+        resumptionExpired = registry.counter("xmpp.resumption", "event", "too-late");
+        detachedQueueFull = registry.counter("xmpp.resumption", "event", "crowded");
         lateTask = registry.counter("xmpp.endpoint.late");
         conflicts = registry.counter("xmpp.endpoint.closed", "why", "conflict");
-        strayFrom = registry.counter("xmpp.endpoint.closed", "why", "invalid-from");
+        invalidFrom = registry.counter("xmpp.endpoint.closed", "why", "invalid-from");
         refused = registry.counter("xmpp.bind.refused");
     }
 
@@ -105,13 +105,13 @@ public final class SessionMeters {
     }
 
     /** Counts a detached session that expired without being resumed. */
-    void resumptionOver() {
-        resumptionOver.increment();
+    void resumptionExpired() {
+        resumptionExpired.increment();
     }
 
     /** Counts a detached session that ended because its queue reached the limit. */
-    void crowded() {
-        crowded.increment();
+    void detachedQueueFull() {
+        detachedQueueFull.increment();
     }
 
     void lateTask() {
@@ -123,8 +123,8 @@ public final class SessionMeters {
     }
 
     /** Counts a stanza whose {@code from} address does not belong to the peer. */
-    public void strayFrom() {
-        strayFrom.increment();
+    public void invalidFrom() {
+        invalidFrom.increment();
     }
 
     void refused() {

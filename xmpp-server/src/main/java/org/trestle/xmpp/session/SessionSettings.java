@@ -15,7 +15,7 @@ final class SessionSettings {
         this.limits = limits;
     }
 
-    int mostSessions() {
+    int maxSessions() {
         Integer set = Setting.MAX_SESSIONS.get(tables);
         return set == null ? limits.maxSessions() : set;
     }
@@ -25,7 +25,7 @@ final class SessionSettings {
         return Setting.MOTD.get(tables);
     }
 
-    ConflictPolicy conflicts() {
+    ConflictPolicy conflictPolicy() {
         ConflictPolicy set = Setting.RESOURCE_CONFLICT.get(tables);
         return set == null ? ConflictPolicy.REPLACE : set;
     }

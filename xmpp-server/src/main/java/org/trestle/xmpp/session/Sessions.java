@@ -27,7 +27,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BindResult;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamHost;
@@ -46,7 +46,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
      * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It fits
      * within the output that a recipient may leave unread.
      */
-    private static final int LARGEST = 2 * 1024 * 1024;
+    private static final int MAX_INFRASTRUCTURE_STANZA_BYTES = 2 * 1024 * 1024;
 
     private final Cluster cluster;
     private final SaslMechanisms mechanisms;
@@ -56,14 +56,14 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final SessionContext context;
     private final StreamFeatures features;
     private final Subscription subscription;
-    private final Subscription ofAccounts;
+    private final Subscription accountSubscription;
     private final SessionSettings settings;
     private final SessionAdmission admission;
     private final TaskMonitor reservations;
-    private final ResourceClaims claims;
-    private final ResumptionHistory past;
-    private final Returning returning;
-    private final Subscription ofReturning;
+    private final ResourceBinder binder;
+    private final ResumptionHistory history;
+    private final SessionMigration migration;
+    private final Subscription migrationSubscription;
     private final AtomicInteger count = new AtomicInteger();
     private final RecentDeletions deletions = new RecentDeletions();
     private volatile boolean open = true;
@@ -88,17 +88,17 @@ public final class Sessions implements StreamHost, AutoCloseable {
         this.context = context;
         this.features = features;
         this.settings = new SessionSettings(cluster.tables(), context.limits());
-        this.claims = new ResourceClaims(this, cluster, endpoints, settings, features::isNeeded);
-        this.past = new ResumptionHistory(context.limits().management().remembered());
-        this.returning = new Returning(this, cluster, endpoints);
-        this.ofReturning = cluster.directory().listen(returning);
+        this.binder = new ResourceBinder(this, cluster, endpoints, settings, features::isInfrastructure);
+        this.history = new ResumptionHistory(context.limits().management().remembered());
+        this.migration = new SessionMigration(this, cluster, endpoints);
+        this.migrationSubscription = cluster.directory().listen(migration);
         this.subscription = cluster.directory().listen(new Directory.Listener() {
             @Override
             public void unbound(Binding binding, Directory.Cause cause) {
-                lost(binding, cause);
+                onUnbound(binding, cause);
             }
         });
-        this.ofAccounts = cluster.tables().watch(ACCOUNTS, this::accounts);
+        this.accountSubscription = cluster.tables().watch(ACCOUNTS, this::onAccountChanged);
     }
 
     SessionContext context() {
@@ -130,7 +130,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     @Override
-    public @Nullable String elsewhere() {
+    public @Nullable String redirectHost() {
         return elsewhere;
     }
 
@@ -139,13 +139,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
      *
      * @param host a name or an address, with an optional port; null accepts streams again
      */
-    public void sendElsewhere(@Nullable String host) {
+    public void redirectTo(@Nullable String host) {
         elsewhere = host;
     }
 
     /** Takes over a detached session of another node. Completes with whether the session is here. */
     CompletionStage<Boolean> adopt(Binding from, EventLoop loop) {
-        return returning.adopt(from, loop).thenApply(ResumeResult.Resumed.class::isInstance);
+        return migration.adopt(from, loop).thenApply(ResumeResult.Resumed.class::isInstance);
     }
 
     @Override
@@ -164,24 +164,24 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     @Override
-    public LoginWatch logins() {
+    public LoginListener logins() {
         return context.logins();
     }
 
     @Override
     public List<Stanza> welcome(FullJid newcomer) {
-        return features.welcome(newcomer);
+        return features.beforeBindResult(newcomer);
     }
 
     /** Returns the maximum resumption timeout for sessions of this account. */
-    Duration resumable(BareJid account) {
-        ManagementLimits limits = context.limits().management();
-        return features.isSoonMissed(account) ? limits.briefResumption() : limits.resumption();
+    Duration maxResumptionTime(BareJid account) {
+        StreamManagementLimits limits = context.limits().management();
+        return features.needsShortResumption(account) ? limits.briefResumption() : limits.resumption();
     }
 
     @Override
-    public int largestStanza(BareJid account) {
-        return features.isNeeded(account) ? LARGEST : 0;
+    public int maxStanzaBytes(BareJid account) {
+        return features.isInfrastructure(account) ? MAX_INFRASTRUCTURE_STANZA_BYTES : 0;
     }
 
     @Override
@@ -190,8 +190,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     @Override
-    public @Nullable CompletionStage<Stanza> stranger(String domain, Iq request, InetAddress peer) {
-        return accepting() ? features.stranger(domain, request, peer) : null;
+    public @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, InetAddress peer) {
+        return accepting() ? features.preAuthIq(domain, request, peer) : null;
     }
 
     /** Returns the text set with {@code xmpp motd add}, or null. */
@@ -217,21 +217,21 @@ public final class Sessions implements StreamHost, AutoCloseable {
             XmppStream stream, BareJid account, @Nullable String resource, Priority priority) {
         StanzaError full = admission.refusal(priority, stream.peer());
         if (full != null) {
-            return CompletableFuture.completedFuture(claims.refused(full));
+            return CompletableFuture.completedFuture(binder.refused(full));
         }
         if (!accepting()) {
-            return CompletableFuture.completedFuture(claims.refused(StanzaError.of(
+            return CompletableFuture.completedFuture(binder.refused(StanzaError.of(
                     StanzaError.Condition.RESOURCE_CONSTRAINT,
                     "this node has no cluster now; connect to another node")));
         }
-        return claims.bind(stream, account, resource);
+        return binder.bind(stream, account, resource);
     }
 
     /**
      * Registers a session before its directory entry is committed, so that stanzas can reach it as soon as the entry
      * exists.
      */
-    void begun(ClientSession session) {
+    void register(ClientSession session) {
         endpoints.add(session);
         count.incrementAndGet();
         admission.opened(session);
@@ -239,26 +239,26 @@ public final class Sessions implements StreamHost, AutoCloseable {
 
     @Override
     public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String name, int handled) {
-        String id = Returning.identity(name);
-        if (returning.isComing(id)) {
+        String id = SessionMigration.sessionId(name);
+        if (migration.isIncoming(id)) {
             // An earlier attempt is still in progress. The timer runs on another thread, and streams are confined to
             // their loops.
-            return returning.soon(() -> CompletableFuture.completedFuture(stream)
+            return migration.retryShortly(() -> CompletableFuture.completedFuture(stream)
                     .thenComposeAsync(same -> resume(stream, account, name, handled), stream.loop()));
         }
         ClientSession local = endpoints.get(id) instanceof ClientSession session
-                        && isOf(session.address().bareJid(), account)
+                        && mayResumeAs(session.address().bareJid(), account)
                 ? session
                 : null;
         if (local != null && !local.isSuperseded()) {
             return stream.moveTo(local.loop()).thenApply(there -> local.resume(stream, handled));
         }
-        Binding elsewhere = returning.find(account, name);
+        Binding elsewhere = migration.find(account, name);
         if (elsewhere != null
-                && isOf(BareJid.of(elsewhere.account()), account)
+                && mayResumeAs(BareJid.of(elsewhere.account()), account)
                 && (elsewhere.waiting() || !elsewhere.node().equals(cluster.self()))) {
             return accepting() && (local != null || admission.admitsResumption(priorityOf(account)))
-                    ? admission.immediately(() -> returning.resume(stream, elsewhere, handled))
+                    ? admission.immediately(() -> migration.resume(stream, elsewhere, handled))
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (local != null && elsewhere != null) {
@@ -267,20 +267,20 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
         context.meters().notResumed();
         return CompletableFuture.completedFuture(
-                new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, past.taken(id, account)));
+                new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, history.handledCount(id, account)));
     }
 
     /**
      * Returns whether a client authenticated as {@code account} may resume a session of {@code former}. An anonymous
      * user gets a new name with each login (XEP-0175), so knowing the secret session ID is the proof of ownership.
      */
-    private boolean isOf(BareJid former, BareJid account) {
+    private boolean mayResumeAs(BareJid former, BareJid account) {
         return former.equals(account)
                 || (former.domain().equals(account.domain()) && isAnonymous(former) && isAnonymous(account));
     }
 
     private boolean isAnonymous(BareJid jid) {
-        return AnonymousNames.isLike(jid.local()) && cluster.tables().get(ACCOUNTS, jid.toString()) == null;
+        return AnonymousNames.matchesFormat(jid.local()) && cluster.tables().get(ACCOUNTS, jid.toString()) == null;
     }
 
     /** Updates the session's {@link Availability} attributes in the directory. */
@@ -301,7 +301,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     }
 
     /** Unregisters a session and leaves its directory entry in place. Runs on the session's event loop. */
-    void left(ClientSession session) {
+    void unregister(ClientSession session) {
         endpoints.remove(session);
         count.decrementAndGet();
         admission.closed(session);
@@ -309,23 +309,23 @@ public final class Sessions implements StreamHost, AutoCloseable {
 
     /** Unregisters an ended session and removes its directory entry. Called once per session, on its event loop. */
     void ended(ClientSession session) {
-        left(session);
-        past.add(session);
+        unregister(session);
+        history.add(session);
         FullJid jid = session.address();
         Binding now = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
         if (!session.isBound() || (now != null && now.session().equals(session.id()))) {
-            giveBack(jid, session.id());
+            unbind(jid, session.id());
         }
     }
 
     /** Removes a session's directory entry, retrying until that succeeds. */
-    void giveBack(FullJid jid, String session) {
+    void unbind(FullJid jid, String session) {
         String account = jid.bareJid().toString();
-        unbinds.giveBack(session, () -> cluster.directory().unbind(account, jid.resource(), session));
+        unbinds.unbind(session, () -> cluster.directory().unbind(account, jid.resource(), session));
     }
 
     /** Ends the sessions of a deleted account. */
-    private void accounts(@Nullable Row before, @Nullable Row after) {
+    private void onAccountChanged(@Nullable Row before, @Nullable Row after) {
         if (before == null || after != null) {
             return;
         }
@@ -336,16 +336,16 @@ public final class Sessions implements StreamHost, AutoCloseable {
             } else if (binding.waiting() && binding.node().equals(cluster.self())) {
                 // The standby would take this session over later, and its queued stanzas would reach the next holder of
                 // the name.
-                giveBack(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
+                unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
             }
         }
     }
 
-    private void lost(Binding binding, Directory.Cause cause) {
+    private void onUnbound(Binding binding, Directory.Cause cause) {
         if (!(endpoints.get(binding.session()) instanceof ClientSession session)) {
             return;
         }
-        if (session.isParting()) {
+        if (session.isHalfClosed()) {
             return; // The session has removed its own directory entry.
         }
         if (cause == Directory.Cause.CLOSED) {
@@ -357,7 +357,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
             // An infrastructure client that failed the liveness check may still be running, and would not reconnect
             // after a conflict.
             session.close(StreamError.of(
-                    features.isNeeded(session.address().bareJid())
+                    features.isInfrastructure(session.address().bareJid())
                             ? StreamError.Condition.RESET
                             : StreamError.Condition.CONFLICT,
                     "the same resource was bound again"));
@@ -369,19 +369,19 @@ public final class Sessions implements StreamHost, AutoCloseable {
 
     /** Called whenever this node starts serving. */
     public void serves() {
-        returning.serves();
+        migration.onServing();
     }
 
     /**
      * This node is fenced or stopping. Resumable sessions lose only their connection, and the others end. A node that stops
      * without a standby ends resumable sessions too, so that their unacknowledged messages are stored.
      */
-    public void letGo(StreamError error) {
+    public void disconnectAll(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession session) {
                 if ((session.isResumable() || session.isArriving())
-                        && (open || context.copies().isOn())) {
-                    session.cut();
+                        && (open || context.replication().hasStandby())) {
+                    session.dropConnection();
                 } else {
                     session.close(error);
                 }
@@ -402,7 +402,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
     public void close() {
         open = false;
         subscription.close();
-        ofReturning.close();
-        ofAccounts.close();
+        migrationSubscription.close();
+        accountSubscription.close();
     }
 }

@@ -23,19 +23,19 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
 
     /** The maximum number of concurrent sessions per account. */
     public static final Setting<Integer> MAX_SESSIONS =
-            new Setting<>("max_sessions", Integer::valueOf, most -> Integer.toString(most));
+            new Setting<>("max_sessions", Integer::valueOf, limit -> Integer.toString(limit));
 
     /** The number of occupants that a room may have. */
     public static final Setting<Integer> ROOM_OCCUPANTS =
-            new Setting<>("room.max_occupants", Integer::valueOf, most -> Integer.toString(most));
+            new Setting<>("room.max_occupants", Integer::valueOf, limit -> Integer.toString(limit));
 
     /** The number of persistent rooms that an account may have. */
     public static final Setting<Integer> PERSISTENT_ROOMS =
-            new Setting<>("room.max_persistent", Integer::valueOf, most -> Integer.toString(most));
+            new Setting<>("room.max_persistent", Integer::valueOf, limit -> Integer.toString(limit));
 
     /** The policy for a client that binds a resource which is in use. */
     public static final Setting<ConflictPolicy> RESOURCE_CONFLICT =
-            new Setting<>("resource_conflict", ConflictPolicy::of, ConflictPolicy::word);
+            new Setting<>("resource_conflict", ConflictPolicy::of, ConflictPolicy::settingValue);
 
     /** The message of the day, which each session receives when it first becomes available. */
     public static final Setting<String> MOTD = text("motd");

@@ -2,13 +2,13 @@ package org.trestle.xmpp.session;
 
 import io.netty.channel.EventLoop;
 import org.trestle.cluster.budget.Budget;
-import org.trestle.xmpp.stream.BufferWatch;
+import org.trestle.xmpp.stream.BufferListener;
 
 /**
  * Charges the buffers of one stream to the node's budgets. It can outlive its endpoint, because a stream that has ended keeps
  * its output for a few seconds. Confined to the event loop of the endpoint.
  */
-final class StreamBuffers implements BufferWatch {
+final class StreamBuffers implements BufferListener {
     /** Above this use of a budget, the output of a stream that has ended is discarded. It is below the target of any shedding. */
     private static final int DISCARD_PERCENT = 40;
 

@@ -21,16 +21,16 @@ public interface StreamFeatures {
      * keep their resource as long as they respond, because such a program does not reconnect after a conflict. It may
      * also send larger stanzas.
      */
-    boolean isNeeded(BareJid account);
+    boolean isInfrastructure(BareJid account);
 
     /**
      * Returns whether a detached session of this account disturbs other users by appearing to be online. Such sessions
      * can be resumed for at most a minute.
      */
-    boolean isSoonMissed(BareJid account);
+    boolean needsShortResumption(BareJid account);
 
     /** Returns the stanzas to send to a new session before its resource binding result. */
-    List<Stanza> welcome(FullJid newcomer);
+    List<Stanza> beforeBindResult(FullJid newcomer);
 
     /**
      * Answers an IQ request from an unauthenticated client. Returns null if the client must authenticate first.
@@ -39,5 +39,5 @@ public interface StreamFeatures {
      * @param peer the address of the client
      */
     @Nullable
-    CompletionStage<Stanza> stranger(String domain, Iq request, InetAddress peer);
+    CompletionStage<Stanza> preAuthIq(String domain, Iq request, InetAddress peer);
 }

@@ -12,14 +12,16 @@ public final class ChatStates {
      * The namespaces that are not content in themselves: chat states, stanza IDs (XEP-0359), hints (XEP-0334) and
      * delays (XEP-0203).
      */
-    private static final Set<String> FLEETING = Set.of(NAMESPACE, "urn:xmpp:sid:0", "urn:xmpp:hints", "urn:xmpp:delay");
+    private static final Set<String> TRANSIENT_NAMESPACES =
+            Set.of(NAMESPACE, "urn:xmpp:sid:0", "urn:xmpp:hints", "urn:xmpp:delay");
 
     private ChatStates() {}
 
     /** Whether a message has no other content. This is also true for an empty message. */
-    public static boolean areAll(Iterable<Element> content) {
+    public static boolean hasNoOtherContent(Iterable<Element> content) {
         for (Element child : content) {
-            if (!FLEETING.contains(child.namespace()) && !child.name().equals("thread")) {
+            if (!TRANSIENT_NAMESPACES.contains(child.namespace())
+                    && !child.name().equals("thread")) {
                 return false;
             }
         }

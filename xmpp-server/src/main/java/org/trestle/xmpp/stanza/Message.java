@@ -44,7 +44,7 @@ public record Message(
     /**
      * Prepares this message for a broadcast by serializing everything except the {@linkplain #withTo recipient} once.
      */
-    public void forMany() {
+    public void prepareBroadcast() {
         if (content.written() == null && !content.isEmpty()) {
             content.written(StanzaWriter.written(this));
         }

@@ -29,7 +29,7 @@ public final class Payload {
     @SuppressWarnings("UnusedVariable") // It is accessed through HOLDERS.
     private volatile int holders;
 
-    private volatile @Nullable Written written;
+    private volatile @Nullable SerializedMessage written;
 
     private Payload(byte[] bytes) {
         this.bytes = bytes;
@@ -57,11 +57,11 @@ public final class Payload {
 
     /** Returns the serialized message if this payload is part of a broadcast, and null otherwise. */
     @Nullable
-    Written written() {
+    SerializedMessage written() {
         return written;
     }
 
-    void written(Written message) {
+    void written(SerializedMessage message) {
         written = message;
     }
 

@@ -75,7 +75,7 @@ public sealed interface Stanza permits Message, Presence, Iq {
     }
 
     /** Appends the stanza as a separate XML document in {@code jabber:client}. */
-    default void encodeAlone(ByteBuf out) {
+    default void encodeStandalone(ByteBuf out) {
         StanzaWriter.write(this, out, true);
     }
 }

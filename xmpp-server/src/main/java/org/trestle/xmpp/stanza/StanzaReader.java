@@ -51,17 +51,17 @@ public final class StanzaReader {
         return new StanzaReader(true, lang);
     }
 
-    public Reading read(Token.Child child) {
+    public StanzaParseResult read(Token.Child child) {
         StartTag tag = child.tag();
         if (!tag.namespace().equals(Namespaces.CLIENT)
                 && !(ofComponent && tag.namespace().equals(Namespaces.COMPONENT))) {
-            return new Reading.Unknown();
+            return new StanzaParseResult.Unknown();
         }
         String fromText = tag.attribute("from");
         Jid from = fromText == null ? null : Jid.parse(fromText);
         boolean badFrom = fromText != null && from == null;
         if (badFrom && !ofComponent) {
-            return new Reading.BadSender();
+            return new StanzaParseResult.BadSender();
         }
         String toText = tag.attribute("to");
         Jid to = toText == null ? null : Jid.parse(toText);
@@ -71,7 +71,7 @@ public final class StanzaReader {
             case "message" -> message(draft, error);
             case "presence" -> presence(draft, error);
             case "iq" -> iq(draft, error);
-            default -> new Reading.Unknown();
+            default -> new StanzaParseResult.Unknown();
         };
     }
 
@@ -83,19 +83,19 @@ public final class StanzaReader {
             @Nullable String lang,
             Token.Child child) {}
 
-    private Reading message(Draft draft, @Nullable StanzaError error) {
+    private StanzaParseResult message(Draft draft, @Nullable StanzaError error) {
         Message.Type type = Message.Type.of(draft.type);
         return checked(new Message(type, draft.to, draft.from, draft.id, draft.lang, payload(draft.child)), error);
     }
 
-    private Reading presence(Draft draft, @Nullable StanzaError error) {
+    private StanzaParseResult presence(Draft draft, @Nullable StanzaError error) {
         Presence.Type type = Presence.Type.of(draft.type);
         Presence.Type known = type == null ? Presence.Type.AVAILABLE : type;
         StanzaError found = type == null ? BAD_TYPE : error;
         return checked(new Presence(known, draft.to, draft.from, draft.id, draft.lang, payload(draft.child)), found);
     }
 
-    private Reading iq(Draft draft, @Nullable StanzaError error) {
+    private StanzaParseResult iq(Draft draft, @Nullable StanzaError error) {
         Iq.Type type = Iq.Type.of(draft.type);
         Iq.Type known = type == null ? Iq.Type.GET : type;
         String id = draft.id == null ? "" : draft.id;
@@ -111,8 +111,8 @@ public final class StanzaReader {
         return checked(iq, found);
     }
 
-    private static Reading checked(Stanza stanza, @Nullable StanzaError error) {
-        return error == null ? new Reading.Valid(stanza) : new Reading.Refused(error.error(stanza));
+    private static StanzaParseResult checked(Stanza stanza, @Nullable StanzaError error) {
+        return error == null ? new StanzaParseResult.Valid(stanza) : new StanzaParseResult.Refused(error.error(stanza));
     }
 
     private @Nullable String lang(StartTag tag) {

@@ -35,39 +35,39 @@ final class StanzaWriter {
 
     private StanzaWriter() {}
 
-    static void write(Stanza stanza, ByteBuf out, boolean alone) {
+    static void write(Stanza stanza, ByteBuf out, boolean standalone) {
         Tags tags = stanza instanceof Message ? MESSAGE : stanza instanceof Presence ? PRESENCE : IQ;
         XmlBytes xml = XmlBytes.begin();
         xml.raw(out, tags.start);
-        if (alone) {
+        if (standalone) {
             xml.raw(out, DECLARATION);
         }
-        Written written = stanza.content().written();
-        if (written != null && written.isOf(stanza)) {
-            xml.raw(out, written.before());
+        SerializedMessage written = stanza.content().written();
+        if (written != null && written.matches(stanza)) {
+            xml.raw(out, written.prefix());
             address(xml, out, TO, stanza.to());
-            xml.raw(out, written.behind());
+            xml.raw(out, written.suffix());
         } else {
             address(xml, out, FROM, stanza.from());
             address(xml, out, TO, stanza.to());
-            behind(xml, out, stanza, tags);
+            writeSuffix(xml, out, stanza, tags);
         }
         xml.flush(out);
     }
 
-    static Written written(Message message) {
+    static SerializedMessage written(Message message) {
         ByteBuf out = Unpooled.buffer(USUAL_TAGS + message.payload().length);
         XmlBytes xml = XmlBytes.begin();
         address(xml, out, FROM, message.from());
         xml.flush(out);
         byte[] before = ByteBufUtil.getBytes(out);
-        behind(xml, out.clear(), message, MESSAGE);
+        writeSuffix(xml, out.clear(), message, MESSAGE);
         xml.flush(out);
-        return new Written(message, before, ByteBufUtil.getBytes(out));
+        return new SerializedMessage(message, before, ByteBufUtil.getBytes(out));
     }
 
     /** Writes everything that follows the recipient's address. */
-    private static void behind(XmlBytes xml, ByteBuf out, Stanza stanza, Tags tags) {
+    private static void writeSuffix(XmlBytes xml, ByteBuf out, Stanza stanza, Tags tags) {
         byte[] payload = stanza.payload();
         attribute(xml, out, ID, id(stanza));
         attribute(xml, out, TYPE, stanza.typeText());
@@ -107,7 +107,7 @@ final class StanzaWriter {
     private static void address(XmlBytes xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
         if (jid instanceof FullJid full) {
             xml.raw(out, name);
-            xml.raw(out, full.written(XmlBytes::quoted));
+            xml.raw(out, full.encoded(XmlBytes::quoted));
         } else {
             attribute(xml, out, name, text(jid));
         }

@@ -17,7 +17,7 @@ final class BoshBody {
     static final String XMPP = "urn:xmpp:xbosh";
 
     /** The largest request ID that every client can represent exactly (XEP-0124 14.1). */
-    private static final long LARGEST = (1L << 53) - 1;
+    private static final long MAX_REQUEST_ID = (1L << 53) - 1;
 
     private static final int ATTRIBUTE_OVERHEAD_BYTES = 96;
 
@@ -26,7 +26,7 @@ final class BoshBody {
     private final long rid;
     private boolean headerDue;
     private boolean empty = true;
-    private boolean over;
+    private boolean finished;
 
     private BoshBody(Tokenizer tokenizer, StartTag tag, long rid) {
         this.tokenizer = tokenizer;
@@ -40,14 +40,14 @@ final class BoshBody {
         tokenizer.append(Unpooled.wrappedBuffer(content));
         if (tokenizer.next() instanceof Token.Header header && header.tag().is("body", NAMESPACE)) {
             long rid = number(header.tag(), "rid", -1);
-            return rid > 0 && rid <= LARGEST ? new BoshBody(tokenizer, header.tag(), rid) : null;
+            return rid > 0 && rid <= MAX_REQUEST_ID ? new BoshBody(tokenizer, header.tag(), rid) : null;
         }
         return null;
     }
 
-    private static long number(StartTag tag, String name, long other) {
+    private static long number(StartTag tag, String name, long fallback) {
         String text = tag.attribute(name);
-        return text != null && text.matches("\\d{1,16}") ? Long.parseLong(text) : other;
+        return text != null && text.matches("\\d{1,16}") ? Long.parseLong(text) : fallback;
     }
 
     /** Returns the memory that the unread content and the attributes occupy. */
@@ -65,9 +65,9 @@ final class BoshBody {
         return rid;
     }
 
-    /** Returns an integer attribute, capped at {@code most}, which is also the default. */
-    int atMost(String name, int most) {
-        return (int) Math.min(number(tag, name, most), most);
+    /** Returns an integer attribute, capped at {@code max}, which is also the default. */
+    int atMost(String name, int max) {
+        return (int) Math.min(number(tag, name, max), max);
     }
 
     @Nullable
@@ -75,15 +75,15 @@ final class BoshBody {
         return tag.attribute(name);
     }
 
-    /** Returns an integer attribute, or {@code other} if it is missing or malformed. */
-    long number(String name, long other) {
-        return number(tag, name, other);
+    /** Returns an integer attribute, or {@code fallback} if it is missing or malformed. */
+    long number(String name, long fallback) {
+        return number(tag, name, fallback);
     }
 
     /** Whether the client requests a pause of a permitted length (XEP-0124 10). */
     boolean pauses() {
         long seconds = number("pause", 0);
-        return seconds > 0 && seconds <= BoshTerms.PAUSE;
+        return seconds > 0 && seconds <= BoshParameters.MAX_PAUSE_SECONDS;
     }
 
     boolean terminates() {
@@ -105,7 +105,7 @@ final class BoshBody {
     }
 
     /** Marks this request as opening the stream, so that its first token is a stream header. */
-    BoshBody opens() {
+    BoshBody withStreamHeader() {
         headerDue = true;
         return this;
     }
@@ -126,7 +126,7 @@ final class BoshBody {
             headerDue = false;
             return new Token.Header(new StartTag(Namespaces.STREAM, "stream", header(domain), Namespaces.CLIENT));
         }
-        if (over) {
+        if (finished) {
             return null;
         }
         Token token = tokenizer.next();
@@ -134,7 +134,7 @@ final class BoshBody {
             empty = false;
             return token;
         }
-        over = true;
+        finished = true;
         if (token instanceof Token.Close) {
             return terminates() ? token : null;
         }

@@ -30,11 +30,11 @@ final class BoshBuffers {
     void update(long otherBytes) {
         requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);
         // A session rarely needs its cache, so the cache is shed first.
-        cache.set(BufferBudgets.inputCharge(window.answered().bytes()), Priority.UNAUTHENTICATED);
+        cache.set(BufferBudgets.inputCharge(window.responseCache().bytes()), Priority.UNAUTHENTICATED);
     }
 
     private void clearCache() {
-        window.answered().clear();
+        window.responseCache().clear();
         cache.clear();
     }
 

@@ -20,60 +20,63 @@ final class BoshWindow {
     /**
      * A request and the future for its response.
      *
-     * @param gone completes when the client disconnects before the response is sent
+     * @param disconnected completes when the client disconnects before the response is sent
      */
-    record Call(BoshBody body, CompletableFuture<byte[]> answer, CompletableFuture<Void> gone) {
+    record Request(BoshBody body, CompletableFuture<byte[]> answer, CompletableFuture<Void> disconnected) {
         long rid() {
             return body.rid();
         }
     }
 
-    private final int most;
-    private final Map<Long, Call> early = new HashMap<>();
-    private final Deque<Call> held = new ArrayDeque<>();
-    private final BoshAnswers answered;
+    private final int maxRequests;
+    private final Map<Long, Request> early = new HashMap<>();
+    private final Deque<Request> held = new ArrayDeque<>();
+    private final BoshResponseCache responseCache;
     private long next;
     /** The expected hash of the next key (15.4), or null if the client uses no key sequence. */
     private @Nullable String key;
 
     /**
      * @param first the ID of the first request
-     * @param most the maximum number of simultaneous requests
+     * @param maxRequests the maximum number of simultaneous requests
      */
-    BoshWindow(long first, int most) {
+    BoshWindow(long first, int maxRequests) {
         this.next = first;
-        this.most = most;
-        this.answered = new BoshAnswers(most + 1); // The additional request may be a pause.
+        this.maxRequests = maxRequests;
+        this.responseCache = new BoshResponseCache(maxRequests + 1); // The additional request may be a pause.
     }
 
     /** Adds a request. Returns false if its ID is outside the window or its key is wrong. */
-    boolean add(Call call) {
+    boolean add(Request call) {
         long rid = call.rid();
         if (rid >= next) {
             // One additional request is allowed if it pauses or terminates the session (section 11).
-            if (rid >= next + most + (call.body().terminates() || call.body().pauses() ? 1 : 0)) {
+            if (rid
+                    >= next
+                            + maxRequests
+                            + (call.body().terminates() || call.body().pauses() ? 1 : 0)) {
                 return false;
             }
-            Call before = early.put(rid, call);
+            Request before = early.put(rid, call);
             if (before != null) {
-                before.answer().complete(BoshText.EMPTY);
+                before.answer().complete(BoshResponses.EMPTY);
             }
             return true;
         }
-        return answered.again(call) || again(call);
+        return responseCache.resend(call) || replaceHeld(call);
     }
 
     /** Replaces a held request with its retransmission, so that the response goes to the new connection. */
-    private boolean again(Call call) {
+    private boolean replaceHeld(Request call) {
         boolean found = false;
         for (int i = held.size(); i > 0; i--) {
-            Call one = held.remove();
+            Request one = held.remove();
             boolean same = one.rid() == call.rid()
                     && Objects.equals(one.body().attribute("key"), call.body().attribute("key"));
             if (same) {
-                one.answer().complete(BoshText.EMPTY);
+                one.answer().complete(BoshResponses.EMPTY);
             }
-            held.add(same ? new Call(one.body(), call.answer(), call.gone()) : one);
+            held.add(same ? new Request(one.body(), call.answer(), call.disconnected()) : one);
             found |= same;
         }
         return found;
@@ -81,8 +84,8 @@ final class BoshWindow {
 
     /** Returns the next request in order and holds it from now on. Returns null if it has not arrived. */
     @Nullable
-    Call next() {
-        Call call = early.remove(next);
+    Request next() {
+        Request call = early.remove(next);
         if (call != null) {
             next++;
             held.add(call);
@@ -91,7 +94,7 @@ final class BoshWindow {
     }
 
     /** Whether the request's key hashes to the previous key. Must be called exactly once per request, in order. */
-    boolean isGenuine(BoshBody body) {
+    boolean verifyKey(BoshBody body) {
         String given = body.attribute("key");
         if (key != null && (given == null || !key.equals(sha1(given)))) {
             return false;
@@ -116,21 +119,21 @@ final class BoshWindow {
         while (early.containsKey(last + 1)) {
             last++;
         }
-        Call oldest = held.peek();
+        Request oldest = held.peek();
         return oldest == null || oldest.rid() == last ? "" : " ack='" + last + '\'';
     }
 
-    BoshAnswers answered() {
-        return answered;
+    BoshResponseCache responseCache() {
+        return responseCache;
     }
 
     /** Returns the memory that the early and the held requests occupy. */
     long bytes() {
         long bytes = 0;
-        for (Call call : early.values()) {
+        for (Request call : early.values()) {
             bytes += call.body().bytes();
         }
-        for (Call call : held) {
+        for (Request call : held) {
             bytes += call.body().bytes();
         }
         return bytes;
@@ -143,14 +146,14 @@ final class BoshWindow {
 
     /** Returns the oldest held request, or null. */
     @Nullable
-    Call oldest() {
+    Request oldest() {
         return held.peek();
     }
 
     /** Answers the oldest held request, and caches the response in case the client repeats the request. */
     void answer(byte[] body, long now) {
-        Call call = held.remove();
-        answered.keep(call, body, now);
+        Request call = held.remove();
+        responseCache.add(call, body, now);
         call.answer().complete(body);
     }
 

@@ -19,17 +19,17 @@ import org.trestle.net.ExporterSecrets;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** The TLS state of a TCP channel, which uses either direct TLS or STARTTLS. */
-final class ChannelSecurity implements Security {
+final class ChannelSecurity implements TransportSecurity {
     private static final String PROCEED = "<proceed xmlns='" + Namespaces.TLS + "'/>";
 
-    private final StreamHandler connection;
-    private final TlsStart start;
+    private final TcpTransport connection;
+    private final TlsHandlerFactory start;
     /** Remembers that TLS was used, because a closed channel no longer has its handlers. */
     private volatile boolean wasSecured;
 
     private byte @Nullable [] exporterSecret;
 
-    ChannelSecurity(StreamHandler connection, TlsStart start) {
+    ChannelSecurity(TcpTransport connection, TlsHandlerFactory start) {
         this.connection = connection;
         this.start = start;
     }
@@ -66,7 +66,7 @@ final class ChannelSecurity implements Security {
             return false;
         }
         SslHandler handler = start.handler(domain);
-        connection.say(PROCEED);
+        connection.sendXml(PROCEED);
         connection.flush();
         connection.context().pipeline().addFirst("tls", handler);
         return true;

@@ -44,10 +44,10 @@ public final class ClientListener {
     static StreamServer.Connections connections(ClientSettings settings, StreamHost host) {
         return new StreamServer.Connections() {
             @Override
-            public CarriedStream open(
+            public StreamCore open(
                     StreamServer.Connection connection,
                     Admission.Ticket ticket,
-                    TlsStart tls,
+                    TlsHandlerFactory tls,
                     StreamCounters counters) {
                 return pipeline(connection, ticket, tls, counters, settings, host);
             }
@@ -59,17 +59,17 @@ public final class ClientListener {
         };
     }
 
-    private static CarriedStream pipeline(
+    private static StreamCore pipeline(
             StreamServer.Connection connection,
             Admission.Ticket ticket,
-            TlsStart tls,
+            TlsHandlerFactory tls,
             StreamCounters counters,
             ClientSettings settings,
             StreamHost host) {
         ChannelPipeline pipeline = connection.channel().pipeline();
         LoginAdmission admission =
                 new LoginAdmission(settings.gate(), ticket, Handshake.detachFrom(connection.channel()));
-        StreamHandler handler = new StreamHandler(
+        TcpTransport handler = new TcpTransport(
                 connection.peer(),
                 settings.limits(),
                 counters,
@@ -77,7 +77,7 @@ public final class ClientListener {
                 tls,
                 host.logins(),
                 stream -> new ClientProtocol(stream, host, settings, admission));
-        if (!connection.begun()) {
+        if (!connection.protocolDetected()) {
             pipeline.addLast(new DirectTlsAdmission(() -> admission.request(handler.stream(), false)));
             pipeline.addLast(new TlsOrPlain(() -> tls.handler(null), plain -> {}));
         }

@@ -19,7 +19,7 @@ final class ClientNegotiation {
         BOUND
     }
 
-    private final CarriedStream stream;
+    private final StreamCore stream;
     private final StreamHost host;
     private final ClientSettings settings;
     private final LoginAdmission admission;
@@ -31,7 +31,7 @@ final class ClientNegotiation {
     /** The number of account deletions at the start of the authentication. */
     private long deletionsSeen;
 
-    ClientNegotiation(CarriedStream stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+    ClientNegotiation(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
         this.stream = stream;
         this.host = host;
         this.settings = settings;
@@ -88,7 +88,7 @@ final class ClientNegotiation {
         account = BareJid.of(success.username(), domain());
         phase = Phase.UNBOUND;
         stream.authenticated(success.until(), success.byToken());
-        stream.largestStanza(host.largestStanza(account));
+        stream.largestStanza(host.maxStanzaBytes(account));
     }
 
     /** Records that the stream has a new or a resumed session. */

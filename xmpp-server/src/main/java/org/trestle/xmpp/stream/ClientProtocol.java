@@ -20,11 +20,11 @@ import org.trestle.xmpp.xml.Token;
  * the session (RFC 6120 4 to 7).
  */
 final class ClientProtocol implements Protocol {
-    private final CarriedStream stream;
+    private final StreamCore stream;
     private final StreamHost host;
     private final LoginAdmission admission;
     private final ClientNegotiation negotiation;
-    private final StrangerRequests strangers;
+    private final PreAuthRequests preAuthRequests;
 
     /** The features, in the order in which they are advertised and are offered each element. */
     private final List<StreamFeature> features;
@@ -32,17 +32,17 @@ final class ClientProtocol implements Protocol {
     /** The domain in the latest stream header, even if that header was refused. */
     private @Nullable String domain;
 
-    ClientProtocol(CarriedStream stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+    ClientProtocol(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
         this.admission = admission;
         this.stream = stream;
         this.host = host;
         this.negotiation = new ClientNegotiation(stream, host, settings, admission);
-        this.strangers = new StrangerRequests(stream, host);
+        this.preAuthRequests = new PreAuthRequests(stream, host);
         this.features = List.of(
                 new StartTlsFeature(stream, negotiation),
-                new Sasl(stream, host, negotiation, settings.saslAttempts()),
-                new ResourceBinding(stream, host, negotiation),
-                new Acknowledgements(stream, host, negotiation));
+                new SaslFeature(stream, host, negotiation, settings.saslAttempts()),
+                new ResourceBindingFeature(stream, host, negotiation),
+                new StreamManagementFeature(stream, host, negotiation));
     }
 
     @Override
@@ -63,7 +63,7 @@ final class ClientProtocol implements Protocol {
         ClientHeader header = ClientHeader.read(tag);
         StreamError error = header.error();
         if (error == null) {
-            error = objection(header);
+            error = refusalOf(header);
         }
         // The domain is recorded first, because the header that precedes an error names it.
         domain = header.domain();
@@ -73,18 +73,18 @@ final class ClientProtocol implements Protocol {
         }
         negotiation.opened(Objects.requireNonNull(domain), header.lang());
         String to = stream.secured() ? header.from() : null;
-        stream.begin(OwnHeader.toClient(stream.id(), domain, to), advertisements());
+        stream.sendHeader(ServerHeader.toClient(stream.id(), domain, to), advertisements());
     }
 
-    private @Nullable StreamError objection(ClientHeader header) {
-        String asked = header.domain();
-        if (asked == null || !host.serves(asked)) {
+    private @Nullable StreamError refusalOf(ClientHeader header) {
+        String requested = header.domain();
+        if (requested == null || !host.serves(requested)) {
             host.logins()
                     .refused(
                             stream.peer(),
                             header.from(),
                             "unknown-domain",
-                            "the client requested the domain \"" + asked + "\", which is not served here");
+                            "the client requested the domain \"" + requested + "\", which is not served here");
             return StreamError.of(Condition.HOST_UNKNOWN, "this server does not serve the domain in 'to'");
         }
         if (!stream.secured() && negotiation.tlsRequired() && !stream.security().canStartTls()) {
@@ -96,17 +96,17 @@ final class ClientProtocol implements Protocol {
                             "the client connected without TLS, which trestle.clients.plain-on-loopback does not allow");
             return StreamError.of(Condition.POLICY_VIOLATION, "TLS is required: use wss: or https:");
         }
-        String begun = stream.security().serverName();
-        if (begun != null && !begun.equals(asked) && host.serves(begun)) {
+        String tlsDomain = stream.security().serverName();
+        if (tlsDomain != null && !tlsDomain.equals(requested) && host.serves(tlsDomain)) {
             return StreamError.of(
                     Condition.HOST_UNKNOWN, "the domain in 'to' differs from the one for which TLS was negotiated");
         }
         BareJid account = negotiation.account();
-        if (account != null && !account.domain().equals(asked)) {
+        if (account != null && !account.domain().equals(requested)) {
             return StreamError.of(Condition.HOST_UNKNOWN, "the authenticated account belongs to another domain");
         }
-        String elsewhere = host.elsewhere();
-        return elsewhere == null ? null : StreamError.seeOtherHost(elsewhere, Referrals.WHY);
+        String redirectHost = host.redirectHost();
+        return redirectHost == null ? null : StreamError.seeOtherHost(redirectHost, StreamRedirector.REASON);
     }
 
     @Override
@@ -115,8 +115,8 @@ final class ClientProtocol implements Protocol {
     }
 
     @Override
-    public OwnHeader ownHeader() {
-        return OwnHeader.toClient(stream.id(), domain, null);
+    public ServerHeader serverHeader() {
+        return ServerHeader.toClient(stream.id(), domain, null);
     }
 
     private List<Element> advertisements() {
@@ -155,7 +155,7 @@ final class ClientProtocol implements Protocol {
             return;
         }
         if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
-            strangers.read(stream.read(negotiation.reader(), child), negotiation.domain());
+            preAuthRequests.read(stream.read(negotiation.reader(), child), negotiation.domain());
         } else {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
         }
@@ -181,7 +181,8 @@ final class ClientProtocol implements Protocol {
         if (stanza == null) {
             return;
         }
-        Stanza answer = stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? ResourceBinding.afterwards(iq) : null;
+        Stanza answer =
+                stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? ResourceBindingFeature.replyWhenBound(iq) : null;
         if (answer != null) {
             session.answered(answer);
         } else {
@@ -190,7 +191,7 @@ final class ClientProtocol implements Protocol {
     }
 
     @Override
-    public void over() {
+    public void streamEnded() {
         features.forEach(StreamFeature::streamEnded);
         admission.finish();
         StreamListener session = stream.listener();

@@ -9,8 +9,8 @@ public interface ComponentHost {
     boolean accepting();
 
     /** Returns the listener for components that are refused before their handshake. */
-    default LoginWatch logins() {
-        return LoginWatch.NONE;
+    default LoginListener logins() {
+        return LoginListener.NONE;
     }
 
     /**
@@ -21,5 +21,6 @@ public interface ComponentHost {
      * @param digest the component's value, which should be the hexadecimal SHA-1 of the stream ID and the secret
      * @return a stage that completes on any thread; a failure is answered with {@code internal-server-error}
      */
-    CompletionStage<ComponentVerdict> handshake(XmppStream stream, String domain, String streamId, String digest);
+    CompletionStage<ComponentHandshakeResult> handshake(
+            XmppStream stream, String domain, String streamId, String digest);
 }

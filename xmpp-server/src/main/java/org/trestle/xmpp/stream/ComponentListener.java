@@ -42,15 +42,15 @@ public final class ComponentListener {
         return (connection, ticket, tls, counters) -> pipeline(connection, ticket, tls, counters, settings, host);
     }
 
-    private static CarriedStream pipeline(
+    private static StreamCore pipeline(
             StreamServer.Connection connection,
             Admission.Ticket ticket,
-            TlsStart tls,
+            TlsHandlerFactory tls,
             StreamCounters counters,
             ComponentSettings settings,
             ComponentHost host) {
         InetSocketAddress peer = connection.peer();
-        StreamHandler handler = new StreamHandler(
+        TcpTransport handler = new TcpTransport(
                 peer,
                 settings.limits(),
                 counters,

@@ -12,28 +12,28 @@ import org.trestle.xmpp.xml.Token;
 
 /** Drives a component stream through the header and the handshake, and then handles its stanzas (XEP-0114 3). */
 final class ComponentProtocol implements Protocol {
-    private final CarriedStream stream;
+    private final StreamCore stream;
     private final ComponentHost host;
 
     private @Nullable String domain;
     private String content = Namespaces.COMPONENT;
     private StanzaReader reader = StanzaReader.ofComponent(null);
 
-    ComponentProtocol(CarriedStream stream, ComponentHost host) {
+    ComponentProtocol(StreamCore stream, ComponentHost host) {
         this.stream = stream;
         this.host = host;
     }
 
     @Override
     public void header(StartTag tag) {
-        String asked = ClientHeader.domain(tag.attribute("to"));
-        domain = asked;
+        String requested = ClientHeader.domain(tag.attribute("to"));
+        domain = requested;
         // Some components use the client namespace and expect it in the response. A real client sends a version, and is
         // refused here.
         boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
         content = asClients ? Namespaces.CLIENT : Namespaces.COMPONENT;
         StreamError error = ClientHeader.nameError(tag, content);
-        if (error == null && asked == null) {
+        if (error == null && requested == null) {
             error = StreamError.of(
                     Condition.IMPROPER_ADDRESSING, "the stream header needs the component's domain in 'to'");
         }
@@ -46,12 +46,12 @@ final class ComponentProtocol implements Protocol {
             return;
         }
         reader = StanzaReader.ofComponent(tag.lang());
-        stream.begin(ownHeader(), null);
+        stream.sendHeader(serverHeader(), null);
     }
 
     @Override
-    public OwnHeader ownHeader() {
-        return OwnHeader.toComponent(stream.id(), domain, content);
+    public ServerHeader serverHeader() {
+        return ServerHeader.toComponent(stream.id(), domain, content);
     }
 
     @Override
@@ -70,21 +70,23 @@ final class ComponentProtocol implements Protocol {
                 return;
             }
             String digest = handshake.text().trim();
-            stream.await(host.handshake(stream, domain(), stream.id(), digest), (verdict, failure) -> judged(verdict));
+            stream.await(
+                    host.handshake(stream, domain(), stream.id(), digest),
+                    (verdict, failure) -> handshakeDone(verdict));
         } else {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "send the handshake first"));
         }
     }
 
-    private void judged(@Nullable ComponentVerdict verdict) {
-        if (verdict instanceof ComponentVerdict.Accepted accepted) {
-            if (stream.open(accepted.listener(), () -> stream.say("<handshake/>"))) {
+    private void handshakeDone(@Nullable ComponentHandshakeResult verdict) {
+        if (verdict instanceof ComponentHandshakeResult.Accepted accepted) {
+            if (stream.open(accepted.listener(), () -> stream.sendXml("<handshake/>"))) {
                 stream.authenticated(null);
             }
         } else {
             stream.count(Event.AUTHENTICATION_FAILED);
             stream.close(
-                    verdict instanceof ComponentVerdict.Refused refused
+                    verdict instanceof ComponentHandshakeResult.Refused refused
                             ? refused.error()
                             : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
         }

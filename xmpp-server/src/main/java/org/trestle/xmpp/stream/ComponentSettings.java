@@ -3,14 +3,14 @@ package org.trestle.xmpp.stream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The settings for component streams.
  *
  * @param plainFrom the networks, in addition to loopback, from which a component may connect without TLS
  */
-public record ComponentSettings(List<Network> plainFrom, StreamLimits limits) {
+public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits) {
     public static final ComponentSettings DEFAULT = new ComponentSettings(List.of(), StreamLimits.DEFAULT);
 
     public ComponentSettings {

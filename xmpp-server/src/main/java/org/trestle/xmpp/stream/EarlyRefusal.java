@@ -20,9 +20,9 @@ import org.trestle.net.admission.TlsRefusal;
  */
 final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     /** A whole stream that only reports the overload (RFC 6120 4.9.1.2). Nothing is authenticated with its ID. */
-    private static final byte[] STREAM = (StreamText.open(OwnHeader.toClient("overloaded", null, null))
-                    + StreamText.error(LoginAdmission.OVERLOADED)
-                    + StreamText.END)
+    private static final byte[] STREAM = (StreamXml.open(ServerHeader.toClient("overloaded", null, null))
+                    + StreamXml.error(LoginAdmission.OVERLOADED)
+                    + StreamXml.END)
             .getBytes(StandardCharsets.UTF_8);
 
     private static final int MAX_FIRST_BYTES = 4096;

@@ -9,19 +9,19 @@ import org.trestle.xmpp.stanza.Stanza;
 final class EarlyStanzas {
 
     /** The queue length at which backpressure is applied to senders. */
-    private static final int FEW = 64;
+    private static final int BACKPRESSURE_STANZAS = 64;
 
     private final Queue<Stanza> waiting = new ArrayDeque<>(0);
-    private final int most;
+    private final int maxBytes;
     private long bytes;
-    private @Nullable BufferWatch watch;
+    private @Nullable BufferListener watch;
 
-    /** @param most the maximum size of the queue, in bytes */
-    EarlyStanzas(int most) {
-        this.most = most;
+    /** @param maxBytes the maximum size of the queue, in bytes */
+    EarlyStanzas(int maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
-    void watch(BufferWatch other) {
+    void watch(BufferListener other) {
         if (watch != null) {
             watch.earlyStanzas(0);
         }
@@ -40,11 +40,11 @@ final class EarlyStanzas {
     boolean add(Stanza stanza) {
         waiting.add(stanza);
         resize(bytes + stanza.footprint());
-        return bytes <= most;
+        return bytes <= maxBytes;
     }
 
-    boolean areFew() {
-        return waiting.size() < FEW;
+    boolean isBelowBackpressure() {
+        return waiting.size() < BACKPRESSURE_STANZAS;
     }
 
     @Nullable

@@ -24,10 +24,11 @@ final class FramedElements {
      * A synthetic root element for the tokenizer. It puts elements without a namespace declaration into the client
      * namespace.
      */
-    private static final byte[] AROUND = ("<s xmlns='" + Namespaces.CLIENT + "'>").getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SYNTHETIC_ROOT =
+            ("<s xmlns='" + Namespaces.CLIENT + "'>").getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] DECLARATION = "<?xml".getBytes(StandardCharsets.US_ASCII);
-    private static final int LONGEST_DECLARATION = 256;
+    private static final int MAX_DECLARATION_BYTES = 256;
 
     /** The approximate size of the objects that hold one waiting frame. */
     private static final int FRAME_OVERHEAD_BYTES = 128;
@@ -40,7 +41,7 @@ final class FramedElements {
 
     FramedElements(XmlLimits limits) {
         tokenizer = new Tokenizer(limits);
-        tokenizer.append(Unpooled.wrappedBuffer(AROUND));
+        tokenizer.append(Unpooled.wrappedBuffer(SYNTHETIC_ROOT));
         tokenizer.next();
     }
 
@@ -119,7 +120,7 @@ final class FramedElements {
         if (frame.readableBytes() > DECLARATION.length && frame.getByte(from + 1) == '?') {
             byte[] begin = new byte[DECLARATION.length];
             frame.getBytes(from, begin);
-            int length = frame.bytesBefore(Math.min(frame.readableBytes(), LONGEST_DECLARATION), (byte) '>');
+            int length = frame.bytesBefore(Math.min(frame.readableBytes(), MAX_DECLARATION_BYTES), (byte) '>');
             if (Arrays.equals(begin, DECLARATION) && length > 0) {
                 frame.skipBytes(length + 1);
             }

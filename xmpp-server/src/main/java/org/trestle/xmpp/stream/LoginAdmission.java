@@ -27,13 +27,13 @@ final class LoginAdmission {
     }
 
     /** Runs {@code proceed} once the stream is admitted, or closes the stream with a retryable error. */
-    void whenAdmitted(CarriedStream stream, Runnable proceed) {
+    void whenAdmitted(StreamCore stream, Runnable proceed) {
         if (admitted) {
             proceed.run();
             return;
         }
         stream.await(request(stream, stream.secured()), (granted, failure) -> {
-            if (stream.isOver()) {
+            if (stream.hasEnded()) {
                 return;
             }
             if (admitted) {
@@ -45,7 +45,7 @@ final class LoginAdmission {
     }
 
     /** Requests a slot. The stage completes on the stream's loop, with false if the stream is refused. */
-    CompletionStage<Boolean> request(CarriedStream stream, boolean tlsCompleted) {
+    CompletionStage<Boolean> request(StreamCore stream, boolean tlsCompleted) {
         Handshake requested = gate.begin(stream.peer(), stream.loop(), tlsCompleted);
         handshake = requested;
         if (!requested.admitted().isDone()) {
@@ -88,7 +88,7 @@ final class LoginAdmission {
         ticket.established();
     }
 
-    void expectResumption(CarriedStream stream) {
+    void expectResumption(StreamCore stream) {
         gate.expectReturn(stream.peer());
     }
 }

@@ -16,7 +16,7 @@ interface Protocol {
     void child(Token.Child child);
 
     /** Returns the server's header, for a stream that is closed before a header has been sent. */
-    OwnHeader ownHeader();
+    ServerHeader serverHeader();
 
     /**
      * Whether the peer may be about to resume a session. A node that cannot serve it closes the connection without a stream
@@ -27,7 +27,7 @@ interface Protocol {
     }
 
     /** Called once, when the stream has ended. */
-    default void over() {}
+    default void streamEnded() {}
 
     /** The stream reads nothing until {@code work} has completed. */
     default void awaits(CompletionStage<?> work) {}

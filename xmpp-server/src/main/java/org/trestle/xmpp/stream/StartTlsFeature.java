@@ -8,10 +8,10 @@ import org.trestle.xmpp.xml.Token;
 
 /** Negotiates STARTTLS (RFC 6120 5). */
 final class StartTlsFeature implements StreamFeature {
-    private final CarriedStream stream;
+    private final StreamCore stream;
     private final ClientNegotiation negotiation;
 
-    StartTlsFeature(CarriedStream stream, ClientNegotiation negotiation) {
+    StartTlsFeature(StreamCore stream, ClientNegotiation negotiation) {
         this.stream = stream;
         this.negotiation = negotiation;
     }
@@ -34,7 +34,7 @@ final class StartTlsFeature implements StreamFeature {
         }
         // A malformed request causes a TLS failure, not a stream error (5.4.2.2).
         if (!isAvailable() || child.content().length > 0) {
-            stream.say("<failure xmlns='" + Namespaces.TLS + "'/>");
+            stream.sendXml("<failure xmlns='" + Namespaces.TLS + "'/>");
             stream.close(null);
         } else if (stream.security().startTls(negotiation.domain())) {
             negotiation.completed(this);

@@ -85,11 +85,11 @@ public record StreamError(
 
     /** Returns the {@code stream:error} element. */
     public Element element() {
-        Element.Builder said = Element.of(condition.elementName(), Namespaces.STREAM_ERRORS);
+        Element.Builder conditionElement = Element.of(condition.elementName(), Namespaces.STREAM_ERRORS);
         if (host != null) {
-            said.text(host);
+            conditionElement.text(host);
         }
-        Element.Builder error = Element.of("error", Namespaces.STREAM).child(said.build());
+        Element.Builder error = Element.of("error", Namespaces.STREAM).child(conditionElement.build());
         if (text != null) {
             error.child(Element.of("text", Namespaces.STREAM_ERRORS)
                     .attribute(new Attribute(Namespaces.XML, "lang", "en"))

@@ -22,7 +22,7 @@ interface StreamFeature {
      * available, because most features define their own error for that case. On a bound stream, it is called only for
      * elements outside the client namespace.
      *
-     * <p>A feature waits for asynchronous work with {@link CarriedStream#await}, and reports its success to {@link
+     * <p>A feature waits for asynchronous work with {@link StreamCore#await}, and reports its success to {@link
      * ClientNegotiation#completed}.
      *
      * @return false to pass the element to the next feature

@@ -22,7 +22,7 @@ public interface StreamHost {
 
     /** Returns the host to which clients are redirected (RFC 6120 4.9.3.19), or null if this node accepts them. */
     @Nullable
-    String elsewhere();
+    String redirectHost();
 
     SaslMechanisms mechanisms();
 
@@ -37,25 +37,25 @@ public interface StreamHost {
     }
 
     /** Returns the listener for login events. */
-    default LoginWatch logins() {
-        return LoginWatch.NONE;
+    default LoginListener logins() {
+        return LoginListener.NONE;
     }
 
     /**
      * Answers a request from an unauthenticated client, or returns null if the client must authenticate first. The
      * stage completes on any thread, and a failure is answered with {@code internal-server-error}.
      */
-    default @Nullable CompletionStage<Stanza> stranger(String domain, Iq request, InetAddress peer) {
+    default @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, InetAddress peer) {
         return null;
     }
 
     /** Returns the account's stanza size limit in bytes. The default limit applies if it is larger. */
-    default int largestStanza(BareJid account) {
+    default int maxStanzaBytes(BareJid account) {
         return 0;
     }
 
     /** Returns the stanzas to send to a client just before its resource binding result. */
-    default List<Stanza> welcome(FullJid newcomer) {
+    default List<Stanza> welcome(FullJid jid) {
         return List.of();
     }
 

@@ -11,19 +11,19 @@ import org.jspecify.annotations.Nullable;
  * stream.
  */
 final class StreamLoop {
-    private final Carrier carrier;
+    private final StreamTransport transport;
     private final Consumer<RuntimeException> failed;
     private @Nullable Future<?> deadline;
 
     /** @param failed receives the exceptions that tasks throw */
-    StreamLoop(Carrier carrier, Consumer<RuntimeException> failed) {
-        this.carrier = carrier;
+    StreamLoop(StreamTransport transport, Consumer<RuntimeException> failed) {
+        this.transport = transport;
         this.failed = failed;
     }
 
     /** Runs the task immediately if the caller is on the event loop, and queues it otherwise. */
     void run(Runnable task) {
-        if (carrier.loop().inEventLoop()) {
+        if (transport.loop().inEventLoop()) {
             guarded(task);
         } else {
             later(task);
@@ -32,21 +32,21 @@ final class StreamLoop {
 
     /** Queues the task behind those that already wait on the event loop. */
     void later(Runnable task) {
-        carrier.loop().execute(() -> guarded(task));
+        transport.loop().execute(() -> guarded(task));
     }
 
     private void guarded(Runnable task) {
         try {
             task.run();
-        } catch (RuntimeException mistake) {
-            failed.accept(mistake);
+        } catch (RuntimeException failure) {
+            failed.accept(failure);
         }
     }
 
     /** Replaces the current timeout. */
     void deadline(Duration delay, Runnable task) {
         cancelDeadline();
-        deadline = carrier.loop().schedule(() -> guarded(task), delay.toMillis(), TimeUnit.MILLISECONDS);
+        deadline = transport.loop().schedule(() -> guarded(task), delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     void cancelDeadline() {

@@ -40,7 +40,7 @@ public interface StreamManagement {
      * Passes the current handled count to {@code task} on the event loop, once those stanzas would survive a failure of
      * this node.
      */
-    default void whenSafe(IntConsumer task) {
+    default void whenDurable(IntConsumer task) {
         task.accept(handled());
     }
 

@@ -33,7 +33,7 @@ public final class StreamServer {
 
     /** Builds the pipeline of an admitted connection for one kind of stream. */
     interface Connections {
-        CarriedStream open(Connection connection, Admission.Ticket ticket, TlsStart tls, StreamCounters counters);
+        StreamCore open(Connection connection, Admission.Ticket ticket, TlsHandlerFactory tls, StreamCounters counters);
 
         /** The gate of client streams; null for call bridges, whose port is reserved for them. */
         default @Nullable HandshakeGate gate() {
@@ -45,9 +45,9 @@ public final class StreamServer {
      * A connection that awaits admission.
      *
      * @param peer the peer's address, as reported by a trusted proxy if there is one
-     * @param begun whether another port has already detected the protocol and set up TLS, if any
+     * @param protocolDetected whether another port has already detected the protocol and set up TLS, if any
      */
-    record Connection(Channel channel, InetSocketAddress peer, boolean begun) {}
+    record Connection(Channel channel, InetSocketAddress peer, boolean protocolDetected) {}
 
     private final @Nullable SwitchableListener socket;
     private final Initializer initializer;
@@ -82,7 +82,7 @@ public final class StreamServer {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel listening) {
-                        listening.pipeline().addLast(new AcceptGuard(initializer.entrance.arrivals()));
+                        listening.pipeline().addLast(new AcceptGuard(initializer.endpoint.arrivals()));
                         HandshakeGate gate = connections.gate();
                         if (gate != null) {
                             listening.pipeline().addLast(new EarlyRefusal(gate));
@@ -109,14 +109,14 @@ public final class StreamServer {
 
     /** Admits connections and builds their pipelines. */
     static final class Initializer extends ChannelInitializer<Channel> {
-        final Entrance entrance;
+        final StreamEndpoint endpoint;
         private final StreamLimits limits;
         private final Supplier<SslContext> tls;
         private final Connections connections;
 
         Initializer(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
-            this.entrance =
-                    new Entrance(limits, Objects.requireNonNullElseGet(connections.gate(), HandshakeGate::unlimited));
+            this.endpoint = new StreamEndpoint(
+                    limits, Objects.requireNonNullElseGet(connections.gate(), HandshakeGate::unlimited));
             this.limits = limits;
             this.tls = tls;
             this.connections = connections;
@@ -129,7 +129,7 @@ public final class StreamServer {
 
         private void enter(Connection connection) {
             Channel channel = connection.channel();
-            Admission.Ticket ticket = entrance.admit(connection.peer(), channel::close);
+            Admission.Ticket ticket = endpoint.admit(connection.peer(), channel::close);
             if (ticket == null) {
                 if (connections.gate() != null) {
                     channel.writeAndFlush(EarlyRefusal.stream());
@@ -137,10 +137,10 @@ public final class StreamServer {
                 channel.close();
                 return;
             }
-            CarriedStream stream =
-                    connections.open(connection, ticket, domain -> handler(channel, domain), entrance.counters());
-            channel.closeFuture().addListener(closed -> entrance.remove(stream));
-            if (!entrance.add(stream)) {
+            StreamCore stream =
+                    connections.open(connection, ticket, domain -> handler(channel, domain), endpoint.counters());
+            channel.closeFuture().addListener(closed -> endpoint.remove(stream));
+            if (!endpoint.add(stream)) {
                 // The port was closed concurrently, and the closing thread may have missed this connection.
                 channel.close();
             }
@@ -168,8 +168,8 @@ public final class StreamServer {
     }
 
     /** Returns the admission state and the counters of this server. */
-    public Entrance entrance() {
-        return initializer.entrance;
+    public StreamEndpoint endpoint() {
+        return initializer.endpoint;
     }
 
     /**
@@ -189,8 +189,8 @@ public final class StreamServer {
     /** Closes the port and then all streams. Completes when the last connection has closed. */
     public CompletionStage<Void> close(StreamError error) {
         if (socket == null) {
-            return entrance().close(error);
+            return endpoint().close(error);
         }
-        return socket.close().thenCompose(closed -> entrance().close(error));
+        return socket.close().thenCompose(closed -> endpoint().close(error));
     }
 }

@@ -15,7 +15,8 @@ import org.trestle.auth.scram.ChannelBindings;
  * @param host the requested host and optional port, as in a URL
  * @param query the query parameters of the URL
  */
-public record WebClient(InetSocketAddress address, boolean isSecured, String host, WebQuery query) implements Security {
+public record WebClient(InetSocketAddress address, boolean isSecured, String host, WebQuery query)
+        implements TransportSecurity {
 
     public WebClient(InetSocketAddress address, boolean isSecured, String host) {
         this(address, isSecured, host, WebQuery.NONE);
@@ -43,7 +44,7 @@ public record WebClient(InetSocketAddress address, boolean isSecured, String hos
     }
 
     /** Returns the URL of the same service on another host. A port in {@code other} is an XMPP port and is ignored. */
-    String elsewhere(String scheme, String other, String path) {
+    String redirectUrl(String scheme, String other, String path) {
         return scheme + (isSecured ? "s" : "") + "://" + other.substring(0, end(other)) + host.substring(end(host))
                 + path;
     }

@@ -20,11 +20,11 @@ public final class WebStreams {
     /** The path of the BOSH endpoint. */
     public static final String BOSH = "/http-bind";
 
-    private final Map<String, BoshStream> sessions = new ConcurrentHashMap<>();
+    private final Map<String, BoshTransport> sessions = new ConcurrentHashMap<>();
     private final EventLoopGroup loops;
     private final ClientSettings settings;
     private final StreamHost host;
-    private final Entrance entrance;
+    private final StreamEndpoint endpoint;
     private volatile boolean accepting = true;
 
     /** @param loops see {@link org.trestle.net.Transports#group} */
@@ -32,11 +32,11 @@ public final class WebStreams {
         this.loops = loops;
         this.settings = settings;
         this.host = host;
-        this.entrance = new Entrance(settings.limits(), settings.gate());
+        this.endpoint = new StreamEndpoint(settings.limits(), settings.gate());
     }
 
-    public Entrance entrance() {
-        return entrance;
+    public StreamEndpoint endpoint() {
+        return endpoint;
     }
 
     /** While this is off, new streams are refused with status 503, so that a proxy tries the next node. */
@@ -56,84 +56,84 @@ public final class WebStreams {
 
     /** Whether this result of {@link #bosh} says that the session does not exist on this node. */
     public static boolean isUnknownSession(byte[] answer) {
-        return Arrays.equals(answer, BoshText.end("item-not-found"));
+        return Arrays.equals(answer, BoshResponses.terminate("item-not-found"));
     }
 
     /**
      * Serves a client on a WebSocket. Must be called on the connection's event loop.
      *
-     * @param known called when the client has authenticated
+     * @param onAuthenticated called when the client has authenticated
      * @return the handler for the frames, or null if a limit is reached or this node accepts no clients
      */
-    public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable known) {
+    public @Nullable ChannelHandler webSocket(Channel channel, WebClient client, Runnable onAuthenticated) {
         Handshake tls = Handshake.detachFrom(channel);
         if (tls != null) {
             channel.closeFuture().addListener(closed -> tls.finish());
         } else if (settings.gate().refuses(client.address(), client.isSecured())) {
             return null;
         }
-        Admission.Ticket ticket = accepting ? entrance.admit(client.address(), channel::close) : null;
+        Admission.Ticket ticket = accepting ? endpoint.admit(client.address(), channel::close) : null;
         if (ticket == null) {
             return null;
         }
-        return new WebSocketStream(
+        return new WebSocketTransport(
                 client,
                 settings.limits(),
-                entrance,
+                endpoint,
                 ticket,
-                known,
+                onAuthenticated,
                 stream -> new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, tls)));
     }
 
     /**
      * Handles one BOSH request (XEP-0124).
      *
-     * @param gone completes if the client disconnects before the response is sent
+     * @param disconnected completes if the client disconnects before the response is sent
      * @return the response body, which may come much later; fails with {@link OverloadedException} if a new session is
      *     refused
      */
-    public CompletionStage<byte[]> bosh(byte[] content, WebClient client, CompletableFuture<Void> gone) {
+    public CompletionStage<byte[]> bosh(byte[] content, WebClient client, CompletableFuture<Void> disconnected) {
         BoshBody body = BoshBody.read(content);
         if (body == null) {
-            return CompletableFuture.completedFuture(BoshText.end("bad-request"));
+            return CompletableFuture.completedFuture(BoshResponses.terminate("bad-request"));
         }
         String sid = body.attribute("sid");
-        BoshStream session = sid == null ? begin(body, client) : sessions.get(sid);
+        BoshTransport session = sid == null ? begin(body, client) : sessions.get(sid);
         if (session == null && sid == null) {
             return CompletableFuture.failedFuture(new OverloadedException());
         }
         if (session == null || (session.security().isSecured() && !client.isSecured())) {
-            return CompletableFuture.completedFuture(BoshText.end("item-not-found"));
+            return CompletableFuture.completedFuture(BoshResponses.terminate("item-not-found"));
         }
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        session.onLoop(() -> session.request(new BoshWindow.Call(body, answer, gone)));
+        session.onLoop(() -> session.request(new BoshWindow.Request(body, answer, disconnected)));
         return answer;
     }
 
     /** Whether this BOSH request belongs to an authenticated session. The beginning of the body is sufficient. */
-    public boolean knows(byte[] content) {
+    public boolean isAuthenticated(byte[] content) {
         BoshBody body = BoshBody.read(content);
         String sid = body == null ? null : body.attribute("sid");
-        BoshStream session = sid == null ? null : sessions.get(sid);
-        return session != null && session.isKnown();
+        BoshTransport session = sid == null ? null : sessions.get(sid);
+        return session != null && session.isAuthenticated();
     }
 
     /** Creates a BOSH session, or returns null if a limit is reached. */
-    private @Nullable BoshStream begin(BoshBody first, WebClient client) {
+    private @Nullable BoshTransport begin(BoshBody first, WebClient client) {
         if (settings.gate().refuses(client.address(), client.isSecured())) {
             return null;
         }
-        String sid = StreamText.newId();
-        Admission.Ticket ticket = entrance.admit(client.address(), () -> displace(sid));
+        String sid = StreamXml.newId();
+        Admission.Ticket ticket = endpoint.admit(client.address(), () -> displace(sid));
         if (ticket == null) {
             return null;
         }
-        BoshStream session = new BoshStream(
-                new BoshStream.Place(sid, loops.next(), ticket, () -> sessions.remove(sid)),
+        BoshTransport session = new BoshTransport(
+                new BoshTransport.Resources(sid, loops.next(), ticket, () -> sessions.remove(sid)),
                 client,
                 first,
                 settings.limits(),
-                entrance,
+                endpoint,
                 stream ->
                         new ClientProtocol(stream, host, settings, new LoginAdmission(settings.gate(), ticket, null)));
         sessions.put(sid, session);
@@ -142,7 +142,7 @@ public final class WebStreams {
     }
 
     private void displace(String sid) {
-        BoshStream session = sessions.get(sid);
+        BoshTransport session = sessions.get(sid);
         if (session != null) {
             session.onLoop(session::abort);
         }

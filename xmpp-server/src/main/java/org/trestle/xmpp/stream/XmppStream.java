@@ -44,10 +44,10 @@ public interface XmppStream {
     boolean send(Stanza stanza);
 
     /** Reports socket writes to {@code watch} from now on. Only TCP streams report them. */
-    default void watch(WriteWatch watch) {}
+    default void watch(WriteListener watch) {}
 
     /** Reports the memory that this stream holds to {@code watch} from now on, instead of to the previous watch. */
-    default void watchBuffers(BufferWatch watch) {}
+    default void watchBuffers(BufferListener watch) {}
 
     /**
      * Whether the peer reads fast enough. If not, senders should pause until {@link StreamListener#writable()} is
@@ -59,7 +59,7 @@ public interface XmppStream {
     void reading(boolean on);
 
     /** Whether any input, including whitespace (RFC 6120 4.6.1), has arrived since the previous call. */
-    boolean heard();
+    boolean receivedSinceLastCheck();
 
     /** Whether the peer has closed its stream gracefully. Thread-safe. */
     boolean endedByPeer();
@@ -80,7 +80,7 @@ public interface XmppStream {
      * Like {@link #close}, but still delivers the peer's in-flight stanzas. {@link StreamListener#closed()} follows
      * only when the peer has closed its stream or the timeout has expired.
      */
-    default void part(StreamError error) {
+    default void closeAfterInFlight(StreamError error) {
         close(error);
     }
 
@@ -98,7 +98,7 @@ public interface XmppStream {
     Instant validUntil();
 
     /** Requests an acknowledgement from the peer (XEP-0198 4). */
-    void request();
+    void requestAcknowledgement();
 
     /**
      * Moves the stream permanently to another event loop. This is allowed only while the stream has suspended its input

@@ -22,7 +22,7 @@ public final class XmppTls {
     public static SslContext forClients(
             X509ExtendedKeyManager keys, List<X509Certificate> authorities, ServerTls.Provider provider)
             throws SSLException {
-        return ExporterSecrets.follow(ServerTls.context(keys, authorities, provider, ALPN_CLIENT));
+        return ExporterSecrets.capture(ServerTls.context(keys, authorities, provider, ALPN_CLIENT));
     }
 
     /** Creates the context for components, which do not use ALPN. */

@@ -22,10 +22,10 @@ final class ChildScanner {
 
     private XmlLimits limits;
     private final RawTag tag;
-    private final Prefixes prefixes;
-    private final OpenNames open = new OpenNames();
-    private final FirstTags firstTags = new FirstTags();
-    private final DistinctNames names = new DistinctNames();
+    private final PrefixTracker prefixes;
+    private final OpenElementStack open = new OpenElementStack();
+    private final ChildTagIndex firstTags = new ChildTagIndex();
+    private final DistinctNameLimiter names = new DistinctNameLimiter();
 
     private byte[] streamName = NO_CONTENT;
     private boolean emptyHeader;
@@ -44,7 +44,7 @@ final class ChildScanner {
     ChildScanner(XmlLimits limits) {
         this.limits = limits;
         this.tag = new RawTag(limits);
-        this.prefixes = new Prefixes(limits);
+        this.prefixes = new PrefixTracker(limits);
     }
 
     void withLimits(XmlLimits limits) {
@@ -78,7 +78,7 @@ final class ChildScanner {
         tagFrom = 0;
         quote = 0;
         startTag = null;
-        tag.forget();
+        tag.releaseBuffer();
         open.clear();
         firstTags.clear();
         names.clear();
@@ -115,7 +115,7 @@ final class ChildScanner {
         while (i < stop) {
             byte b = in[i++];
             if (b == '<') {
-                throw Broken.notWellFormed("a '<' inside a tag");
+                throw XmlViolationException.notWellFormed("a '<' inside a tag");
             }
             if (q == 0) {
                 if (b == '>') {
@@ -147,7 +147,7 @@ final class ChildScanner {
         }
         byte next = in[i + 1];
         if (next == '?') {
-            throw new Broken(Token.Rule.RESTRICTED_XML, "processing instructions are not allowed");
+            throw new XmlViolationException(Token.Rule.RESTRICTED_XML, "processing instructions are not allowed");
         }
         if (next != '!') {
             tagFrom = at;
@@ -160,8 +160,9 @@ final class ChildScanner {
             }
             if (in[i + k] != CDATA[k]) {
                 throw k == 2
-                        ? new Broken(Token.Rule.RESTRICTED_XML, "comments and declarations are not allowed")
-                        : Broken.notWellFormed("neither a tag nor a CDATA section");
+                        ? new XmlViolationException(
+                                Token.Rule.RESTRICTED_XML, "comments and declarations are not allowed")
+                        : XmlViolationException.notWellFormed("neither a tag nor a CDATA section");
             }
         }
         at += CDATA.length;
@@ -183,7 +184,7 @@ final class ChildScanner {
             return level == 0 ? streamEnd(in) : endTag(in, base, level);
         }
         if (level + (tag.empty ? 0 : 1) > limits.maxDepth()) {
-            throw Broken.limit("elements are nested more than " + limits.maxDepth() + " levels deep");
+            throw XmlViolationException.limit("elements are nested more than " + limits.maxDepth() + " levels deep");
         }
         count(in);
         prefixes.declare(tag, in, base, level);
@@ -212,7 +213,7 @@ final class ChildScanner {
 
     private boolean endTag(byte[] in, int base, int level) {
         if (!open.popIf(in, base, tag.nameFrom, tag.nameTo)) {
-            throw Broken.notWellFormed("an end tag does not match its start tag");
+            throw XmlViolationException.notWellFormed("an end tag does not match its start tag");
         }
         if (level == 1) {
             contentTo = tagFrom;
@@ -224,7 +225,7 @@ final class ChildScanner {
 
     private boolean streamEnd(byte[] in) {
         if (!Arrays.equals(in, tag.nameFrom, tag.nameTo, streamName, 0, streamName.length)) {
-            throw Broken.notWellFormed("an end tag does not match the stream header");
+            throw XmlViolationException.notWellFormed("an end tag does not match the stream header");
         }
         streamEnd = true;
         return true;
@@ -233,7 +234,7 @@ final class ChildScanner {
     /** Returns the stream header, which must have been scanned completely. */
     StartTag header(byte[] in, int base) {
         if (tag.end) {
-            throw Broken.notWellFormed("an end tag before the stream header");
+            throw XmlViolationException.notWellFormed("an end tag before the stream header");
         }
         prefixes.declare(tag, in, base, -1);
         prefixes.check(tag, in, base, false);
@@ -261,10 +262,10 @@ final class ChildScanner {
         if (contentTo == contentFrom) {
             return new Token.Child(start, NO_CONTENT);
         }
-        List<Prefixes.Declaration> needed = prefixes.needed();
+        List<PrefixTracker.Declaration> needed = prefixes.needed();
         byte[] content = needed.isEmpty()
                 ? Arrays.copyOfRange(in, base + contentFrom, base + contentTo)
-                : firstTags.declareAgain(in, base, contentFrom, contentTo, needed, tag, limits.maxBytes());
+                : firstTags.redeclare(in, base, contentFrom, contentTo, needed, tag, limits.maxBytes());
         return new Token.Child(start, content);
     }
 }

@@ -12,7 +12,7 @@ final class ContentScan {
         int i = from;
         while (i < stop) {
             byte b = in[i];
-            if (Chars.isPlainText(b)) {
+            if (XmlChars.isPlainText(b)) {
                 i++;
                 continue;
             }
@@ -24,10 +24,10 @@ final class ContentScan {
             } else if (b == ']') {
                 next = bracketEnd(in, i, stop);
             } else if (b < 0) {
-                int length = Chars.length(in, i, stop);
+                int length = XmlChars.length(in, i, stop);
                 next = length == 0 ? -1 : i + length;
             } else {
-                throw Broken.notWellFormed("a character that XML does not allow");
+                throw XmlViolationException.notWellFormed("a character that XML does not allow");
             }
             if (next < 0) {
                 break;
@@ -46,7 +46,7 @@ final class ContentScan {
             return -1;
         }
         if (isCdataEnd(in, i, stop)) {
-            throw Broken.notWellFormed("']]>' in text");
+            throw XmlViolationException.notWellFormed("']]>' in text");
         }
         return i + 1;
     }
@@ -65,16 +65,16 @@ final class ContentScan {
                     break;
                 }
                 i++;
-            } else if (b >= ' ' || Chars.isBlank(b)) {
+            } else if (b >= ' ' || XmlChars.isBlank(b)) {
                 i++;
             } else if (b < 0) {
-                int length = Chars.length(in, i, stop);
+                int length = XmlChars.length(in, i, stop);
                 if (length == 0) {
                     break;
                 }
                 i += length;
             } else {
-                throw Broken.notWellFormed("a character that XML does not allow");
+                throw XmlViolationException.notWellFormed("a character that XML does not allow");
             }
         }
         return i;

@@ -40,7 +40,7 @@ final class RawTag {
     }
 
     /** Drops the reference to the buffer, which may be large. */
-    void forget() {
+    void releaseBuffer() {
         in = NOTHING;
     }
 
@@ -68,7 +68,7 @@ final class RawTag {
                 break;
             }
             if (!blank || end) {
-                throw Broken.notWellFormed("unexpected characters after the name of a tag");
+                throw XmlViolationException.notWellFormed("unexpected characters after the name of a tag");
             }
             attribute();
         }
@@ -76,7 +76,7 @@ final class RawTag {
 
     private void attribute() {
         if (attributes == limits.maxAttributes()) {
-            throw Broken.limit("more than " + limits.maxAttributes() + " attributes in one tag");
+            throw XmlViolationException.limit("more than " + limits.maxAttributes() + " attributes in one tag");
         }
         if (attributes == names.length) {
             grow();
@@ -87,12 +87,12 @@ final class RawTag {
         colons[i] = lastColon;
         blanks();
         if (at == stop || in[at++] != '=') {
-            throw Broken.notWellFormed("an attribute without a value");
+            throw XmlViolationException.notWellFormed("an attribute without a value");
         }
         blanks();
         byte quote = at == stop ? 0 : in[at++];
         if (quote != '\'' && quote != '"') {
-            throw Broken.notWellFormed("an attribute value without quotes");
+            throw XmlViolationException.notWellFormed("an attribute value without quotes");
         }
         values[i] = at;
         value(quote);
@@ -107,26 +107,27 @@ final class RawTag {
             if (b == quote) {
                 return;
             }
-            if (Chars.isPlainValue(b)) {
+            if (XmlChars.isPlainValue(b)) {
                 at++;
             } else if (b == '&') {
                 at = References.end(in, at, stop);
             } else if (b < 0) {
-                at += Chars.length(in, at, stop);
+                at += XmlChars.length(in, at, stop);
             } else {
-                throw Broken.notWellFormed("a character in an attribute value that XML does not allow there");
+                throw XmlViolationException.notWellFormed(
+                        "a character in an attribute value that XML does not allow there");
             }
             if (at < 0) {
                 break;
             }
         }
-        throw Broken.notWellFormed("an unterminated attribute value");
+        throw XmlViolationException.notWellFormed("an unterminated attribute value");
     }
 
     private void requireNew(int i) {
         for (int j = 0; j < i; j++) {
             if (Arrays.equals(in, names[i], nameEnds[i], in, names[j], nameEnds[j])) {
-                throw Broken.notWellFormed("duplicate attribute");
+                throw XmlViolationException.notWellFormed("duplicate attribute");
             }
         }
     }
@@ -153,10 +154,10 @@ final class RawTag {
             start = false;
         }
         if (start) {
-            throw Broken.notWellFormed("a tag or attribute without a proper name");
+            throw XmlViolationException.notWellFormed("a tag or attribute without a proper name");
         }
         if (at - from > limits.maxNameBytes()) {
-            throw Broken.limit("a name of more than " + limits.maxNameBytes() + " bytes");
+            throw XmlViolationException.limit("a name of more than " + limits.maxNameBytes() + " bytes");
         }
         return at;
     }
@@ -164,16 +165,16 @@ final class RawTag {
     /** Returns the length in bytes of the current character if it is valid in a name, and 0 otherwise. */
     private int nameChar(byte b, boolean start) {
         if (b >= 0) {
-            return (start ? Chars.isAsciiNameStart(b) : Chars.isAsciiName(b)) ? 1 : 0;
+            return (start ? XmlChars.isAsciiNameStart(b) : XmlChars.isAsciiName(b)) ? 1 : 0;
         }
-        int length = Chars.length(in, at, stop);
-        int codePoint = Chars.codePoint(in, at, length);
+        int length = XmlChars.length(in, at, stop);
+        int codePoint = XmlChars.codePoint(in, at, length);
         return XmlNames.allows(codePoint, start) ? length : 0;
     }
 
     private boolean blanks() {
         int from = at;
-        while (at < stop && Chars.isBlank(in[at])) {
+        while (at < stop && XmlChars.isBlank(in[at])) {
             at++;
         }
         return at > from;
@@ -201,16 +202,16 @@ final class RawTag {
     }
 
     String value(int i) {
-        return Names.text(in, values[i], valueEnds[i]);
+        return CommonNames.text(in, values[i], valueEnds[i]);
     }
 
     /** Returns the local name of attribute {@code i}. */
     String local(int i) {
-        return Names.of(in, colons[i] < 0 ? names[i] : colons[i] + 1, nameEnds[i]);
+        return CommonNames.of(in, colons[i] < 0 ? names[i] : colons[i] + 1, nameEnds[i]);
     }
 
     /** Returns the local name of the element. */
     String local() {
-        return Names.of(in, colon < 0 ? nameFrom : colon + 1, nameTo);
+        return CommonNames.of(in, colon < 0 ? nameFrom : colon + 1, nameTo);
     }
 }

@@ -75,14 +75,14 @@ final class References {
     /**
      * Returns the position after the reference at {@code at}, or a negative number if more bytes are needed.
      *
-     * @throws Broken if it is neither a predefined entity nor a reference to a valid XML character
+     * @throws XmlViolationException if it is neither a predefined entity nor a reference to a valid XML character
      */
     static int end(byte[] in, int at, int stop) {
         int semicolon = at + 1;
         while (semicolon < stop && in[semicolon] != ';') {
             byte b = in[semicolon];
-            if (!Chars.isAsciiName(b) && b != '#') {
-                throw Broken.notWellFormed("an ampersand that does not begin a reference");
+            if (!XmlChars.isAsciiName(b) && b != '#') {
+                throw XmlViolationException.notWellFormed("an ampersand that does not begin a reference");
             }
             if (semicolon - at == MAX_LENGTH) {
                 throw refused(in, at + 1);
@@ -98,10 +98,11 @@ final class References {
         return semicolon + 1;
     }
 
-    private static Broken refused(byte[] in, int from) {
-        return Chars.isAsciiNameStart(in[from])
-                ? new Broken(Token.Rule.RESTRICTED_XML, "only the five predefined XML entities are allowed")
-                : Broken.notWellFormed("a reference to an invalid XML character");
+    private static XmlViolationException refused(byte[] in, int from) {
+        return XmlChars.isAsciiNameStart(in[from])
+                ? new XmlViolationException(
+                        Token.Rule.RESTRICTED_XML, "only the five predefined XML entities are allowed")
+                : XmlViolationException.notWellFormed("a reference to an invalid XML character");
     }
 
     private static int codePoint(byte[] in, int from, int to) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class Tokenizer {
     private static final byte[] NOTHING = new byte[0];
     /** The largest buffer that an idle stream keeps. A larger one is released as soon as it is empty. */
-    private static final int KEPT_BYTES = 4096;
+    private static final int MAX_RETAINED_BYTES = 4096;
 
     private static final int MAX_DECLARATION_BYTES = 256;
 
@@ -28,7 +28,7 @@ public final class Tokenizer {
                     + "(?:[ \\t\\r\\n]+standalone[ \\t\\r\\n]*=[ \\t\\r\\n]*(?:'(?:yes|no)'|\"(?:yes|no)\"))?"
                     + "[ \\t\\r\\n]*\\?>");
 
-    private enum Place {
+    private enum State {
         /** No input has been consumed yet. */
         START,
         /** The stream has been restarted. Leading whitespace still belongs to the previous stream. */
@@ -42,7 +42,7 @@ public final class Tokenizer {
     }
 
     private XmlLimits limits;
-    private Place place = Place.START;
+    private State state = State.START;
     private ChildScanner scanner;
 
     private byte[] buffer = NOTHING;
@@ -60,7 +60,7 @@ public final class Tokenizer {
     /** Consumes all readable bytes of {@code in}. Bytes after the end of the stream are discarded. */
     public void append(ByteBuf in) {
         int length = in.readableBytes();
-        if (place == Place.OVER) {
+        if (state == State.OVER) {
             in.skipBytes(length);
             return;
         }
@@ -78,7 +78,7 @@ public final class Tokenizer {
     /** Returns the number of buffered bytes that are not part of a token yet, excluding leading whitespace. */
     public int buffered() {
         int from = start;
-        while (from < end && Chars.isBlank(buffer[from])) {
+        while (from < end && XmlChars.isBlank(buffer[from])) {
             from++;
         }
         return end - from;
@@ -91,7 +91,7 @@ public final class Tokenizer {
     public void restart(XmlLimits limits) {
         this.limits = limits;
         scanner = new ChildScanner(limits);
-        place = Place.RESTART;
+        state = State.RESTART;
         emptyStream = false;
     }
 
@@ -103,17 +103,17 @@ public final class Tokenizer {
 
     /** Returns the next token, or null if more bytes are needed or the stream has ended. */
     public @Nullable Token next() {
-        if (place == Place.OVER) {
+        if (state == State.OVER) {
             return null;
         }
         Token token;
         try {
             token = read();
-        } catch (Broken broken) {
+        } catch (XmlViolationException broken) {
             token = broken.violation();
         }
         if (token instanceof Token.Violation || token instanceof Token.Close) {
-            place = Place.OVER;
+            state = State.OVER;
             start = 0;
             end = 0;
             buffer = NOTHING;
@@ -121,7 +121,7 @@ public final class Tokenizer {
         } else if (token == null && start == end) {
             start = 0;
             end = 0;
-            if (buffer.length > KEPT_BYTES) {
+            if (buffer.length > MAX_RETAINED_BYTES) {
                 buffer = NOTHING;
             }
         }
@@ -139,27 +139,27 @@ public final class Tokenizer {
             return declaration() ? read() : null;
         }
         int stop = Math.min(end, start + limits.maxBytes());
-        boolean whole = scanner.scan(buffer, start, stop, place == Place.STREAM);
+        boolean whole = scanner.scan(buffer, start, stop, state == State.STREAM);
         if (!whole) {
             requireRoom();
             return null;
         }
-        return place == Place.STREAM ? child() : header();
+        return state == State.STREAM ? child() : header();
     }
 
     /** Reports the size limit as soon as a byte beyond it has arrived, whatever that byte is. */
     private void requireRoom() {
         if (end - start > limits.maxBytes()) {
-            throw Broken.limit("more than " + limits.maxBytes() + " bytes in one "
-                    + (place == Place.STREAM ? "first-level element" : "stream header"));
+            throw XmlViolationException.limit("more than " + limits.maxBytes() + " bytes in one "
+                    + (state == State.STREAM ? "first-level element" : "stream header"));
         }
     }
 
     /** Skips whitespace up to a {@code <}. Returns false until that character and the next one have arrived. */
     private boolean beginTag() {
-        while (start < end && Chars.isBlank(buffer[start])) {
+        while (start < end && XmlChars.isBlank(buffer[start])) {
             start++;
-            place = place == Place.START ? Place.PROLOG : place;
+            state = state == State.START ? State.PROLOG : state;
         }
         if (start == end) {
             return false;
@@ -172,26 +172,26 @@ public final class Tokenizer {
             return false;
         }
         byte second = buffer[start + 1];
-        if (second == '!' || (second == '?' && place != Place.START && place != Place.RESTART)) {
-            throw new Broken(
+        if (second == '!' || (second == '?' && state != State.START && state != State.RESTART)) {
+            throw new XmlViolationException(
                     Token.Rule.RESTRICTED_XML, "comments, document types and processing instructions are not allowed");
         }
-        if (second == '/' && place != Place.STREAM) {
-            throw Broken.notWellFormed("an end tag before the stream header");
+        if (second == '/' && state != State.STREAM) {
+            throw XmlViolationException.notWellFormed("an end tag before the stream header");
         }
         return true;
     }
 
-    private Broken notATag(byte first) {
-        if (place != Place.STREAM) {
+    private XmlViolationException notATag(byte first) {
+        if (state != State.STREAM) {
             // The other Unicode encodings begin with a zero byte or a byte order mark.
             return first == 0 || first == (byte) 0xFE || first == (byte) 0xFF
-                    ? new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the stream is not in UTF-8")
-                    : Broken.notWellFormed("the stream does not begin with a tag");
+                    ? new XmlViolationException(Token.Rule.UNSUPPORTED_ENCODING, "the stream is not in UTF-8")
+                    : XmlViolationException.notWellFormed("the stream does not begin with a tag");
         }
         return first >= 0 && first < ' '
-                ? Broken.notWellFormed("a character that XML does not allow")
-                : new Broken(Token.Rule.BAD_FORMAT, "text between first-level elements");
+                ? XmlViolationException.notWellFormed("a character that XML does not allow")
+                : new XmlViolationException(Token.Rule.BAD_FORMAT, "text between first-level elements");
     }
 
     /** Reads the XML declaration (XML 1.0 2.8). Returns false if it is incomplete. */
@@ -203,7 +203,8 @@ public final class Tokenizer {
         }
         if (close >= stop) {
             if (end - start > MAX_DECLARATION_BYTES) {
-                throw Broken.limit("an XML declaration of more than " + MAX_DECLARATION_BYTES + " bytes");
+                throw XmlViolationException.limit(
+                        "an XML declaration of more than " + MAX_DECLARATION_BYTES + " bytes");
             }
             return false;
         }
@@ -211,15 +212,16 @@ public final class Tokenizer {
         Matcher matcher = DECLARATION.matcher(text);
         if (!matcher.matches()) {
             throw text.startsWith("<?xml")
-                    ? Broken.notWellFormed("not an XML declaration of version 1.0")
-                    : new Broken(Token.Rule.RESTRICTED_XML, "processing instructions are not allowed");
+                    ? XmlViolationException.notWellFormed("not an XML declaration of version 1.0")
+                    : new XmlViolationException(Token.Rule.RESTRICTED_XML, "processing instructions are not allowed");
         }
         String encoding = matcher.group(1) != null ? matcher.group(1) : matcher.group(2);
         if (encoding != null && !encoding.equalsIgnoreCase("UTF-8")) {
-            throw new Broken(Token.Rule.UNSUPPORTED_ENCODING, "the stream declares an encoding other than UTF-8");
+            throw new XmlViolationException(
+                    Token.Rule.UNSUPPORTED_ENCODING, "the stream declares an encoding other than UTF-8");
         }
         start = close + 1;
-        place = Place.PROLOG;
+        state = State.PROLOG;
         return true;
     }
 
@@ -228,7 +230,7 @@ public final class Tokenizer {
         emptyStream = scanner.emptyHeader();
         start += scanner.scanned();
         scanner.reset();
-        place = Place.STREAM;
+        state = State.STREAM;
         return new Token.Header(tag);
     }
 

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
  * until {@link #flush}.
  */
 public final class XmlBytes {
-    private static final int ROOM = 2048;
+    private static final int CAPACITY_BYTES = 2048;
     private static final int ASCII = 128;
 
     /** The ASCII characters that need no escaping in an attribute value. */
@@ -29,7 +29,7 @@ public final class XmlBytes {
         }
     };
 
-    private final byte[] gathered = new byte[ROOM];
+    private final byte[] pending = new byte[CAPACITY_BYTES];
     private int length;
 
     private XmlBytes() {}
@@ -43,11 +43,11 @@ public final class XmlBytes {
 
     /** Appends serialized XML unchanged. */
     public void raw(ByteBuf out, byte[] xml) {
-        if (xml.length > ROOM - length) {
+        if (xml.length > CAPACITY_BYTES - length) {
             flush(out);
             out.writeBytes(xml);
         } else {
-            System.arraycopy(xml, 0, gathered, length, xml.length);
+            System.arraycopy(xml, 0, pending, length, xml.length);
             length += xml.length;
         }
     }
@@ -78,7 +78,7 @@ public final class XmlBytes {
     private boolean plain(String value) {
         int count = value.length();
         int from = length + 1;
-        if (count >= ROOM - from) {
+        if (count >= CAPACITY_BYTES - from) {
             return false;
         }
         for (int i = 0; i < count; i++) {
@@ -86,16 +86,16 @@ public final class XmlBytes {
             if (c >= ASCII || !PLAIN[c]) {
                 return false;
             }
-            gathered[from + i] = (byte) c;
+            pending[from + i] = (byte) c;
         }
-        gathered[length] = '\'';
-        gathered[from + count] = '\'';
+        pending[length] = '\'';
+        pending[from + count] = '\'';
         length = from + count + 1;
         return true;
     }
 
     public void flush(ByteBuf out) {
-        out.writeBytes(gathered, 0, length);
+        out.writeBytes(pending, 0, length);
         length = 0;
     }
 }

@@ -58,7 +58,7 @@ final class XmlNames {
     /** Returns whether a name without a prefix may have this code point at its start, or else at a later position. */
     static boolean allows(int codePoint, boolean start) {
         if (codePoint < 0x80) {
-            return start ? Chars.isAsciiNameStart((byte) codePoint) : Chars.isAsciiName((byte) codePoint);
+            return start ? XmlChars.isAsciiNameStart((byte) codePoint) : XmlChars.isAsciiName((byte) codePoint);
         }
         return START.get(codePoint) || (!start && FOLLOWING.get(codePoint));
     }

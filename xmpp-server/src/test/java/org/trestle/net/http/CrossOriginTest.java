@@ -81,7 +81,7 @@ final class CrossOriginTest {
     }
 
     @Test
-    void everybodyMay() {
+    void wildcardAllowsEveryOrigin() {
         HttpRequest request = request("POST", "https://elsewhere.example");
         HttpAnswer answer = answer(List.of("*"), request);
         assertEquals("*", header(answer, ALLOWED));
@@ -92,7 +92,7 @@ final class CrossOriginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"https://Meet.example.com", "https://node1.example.com:8443"})
-    void thoseWhoAreNamedAndOurOwnMay(String origin) {
+    void allowsListedAndOwnOrigins(String origin) {
         List<String> origins = List.of("https://meet.example.com");
         HttpAnswer answer = answer(origins, request("GET", origin));
         assertEquals(origin, header(answer, ALLOWED));
@@ -108,7 +108,7 @@ final class CrossOriginTest {
                 "https://elsewhere-node1.example.com:8443",
                 "null"
             })
-    void othersMayNot(String origin) {
+    void refusesOtherOrigins(String origin) {
         List<String> origins = List.of("https://meet.example.com");
         for (String method : List.of("GET", "POST", "OPTIONS")) {
             HttpAnswer answer = answer(origins, request(method, origin));
@@ -119,7 +119,7 @@ final class CrossOriginTest {
     }
 
     @Test
-    void aBrowserThatAsksFirstIsAnswered() {
+    void answersPreflightRequests() {
         HttpAnswer answer = answer(List.of("*"), request("OPTIONS", "https://elsewhere.example"));
         assertEquals(HttpResponseStatus.NO_CONTENT, answer.status());
         assertEquals("*", header(answer, ALLOWED));
@@ -128,7 +128,7 @@ final class CrossOriginTest {
     }
 
     @Test
-    void whoIsNoBrowserNeedsNoLeave() {
+    void allowsRequestsWithoutAnOrigin() {
         HttpAnswer answer = answer(List.of("https://meet.example.com"), request("GET", null));
         assertEquals(HttpResponseStatus.OK, answer.status());
         assertNull(header(answer, ALLOWED));

@@ -61,7 +61,7 @@ final class HttpBuffersTest {
         }
 
         @Override
-        public int mostContent() {
+        public int maxBodyBytes() {
             return 100_000;
         }
 
@@ -170,7 +170,7 @@ final class HttpBuffersTest {
     }
 
     @Test
-    void shedsUnreadResponsesOfStrangersButNotOfOperators() throws Exception {
+    void shedsUnreadResponsesExceptForOperators() throws Exception {
         Socket operator = send(get("/large?operator", ""));
         assertEquals("200", status(operator));
         for (int i = 0; i < 4; i++) {
@@ -197,7 +197,8 @@ final class HttpBuffersTest {
         };
         stalled.freezeTime();
         BufferGuard.install(stalled, budgets);
-        server.take(stalled, new PortService.Caller(true, port.address(), port.address(), PortService.Balancer.NONE));
+        server.takeOver(
+                stalled, new PortService.Caller(true, port.address(), port.address(), PortService.Balancer.NONE));
         stalled.writeInbound(Unpooled.copiedBuffer(get("/", "Connection: close\r\n"), StandardCharsets.US_ASCII));
         assertTrue(stalled.isOpen());
         stalled.advanceTimeBy(5, TimeUnit.MINUTES);

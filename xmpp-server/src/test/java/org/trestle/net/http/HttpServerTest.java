@@ -50,7 +50,7 @@ final class HttpServerTest {
         }
 
         @Override
-        public int mostContent() {
+        public int maxBodyBytes() {
             return CONTENT;
         }
 
@@ -119,7 +119,7 @@ final class HttpServerTest {
     }
 
     /** Sends the requests and returns all output until the connection closes. */
-    private String say(String... requests) throws IOException {
+    private String exchange(String... requests) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port())) {
             socket.setSoTimeout(20_000);
             for (String request : requests) {
@@ -141,7 +141,7 @@ final class HttpServerTest {
 
     @Test
     void oneConnectionCarriesSeveralRequests() throws Exception {
-        String answers = say(get("/a%20b?x=1&x=2") + get("/second") + get("/third", LAST));
+        String answers = exchange(get("/a%20b?x=1&x=2") + get("/second") + get("/third", LAST));
         assertTrue(answers.contains("GET /a b {x=[1, 2]} 127.0.0.1 false 0"), answers);
         assertTrue(answers.indexOf("/second") < answers.indexOf("/third"), answers);
         assertTrue(answers.contains("x-content-type-options: nosniff"), answers);
@@ -149,21 +149,21 @@ final class HttpServerTest {
 
     /** A response may contain untrusted text or XML, and a foreign page can make a browser request it. */
     @Test
-    void whatIsNoPageOfOursRunsNothingInABrowser() throws Exception {
+    void setsARestrictiveDefaultSecurityPolicy() throws Exception {
         String policy = "content-security-policy: default-src 'none'; frame-ancestors 'none'; sandbox\r\n";
-        assertTrue(say(get("/", LAST)).contains(policy));
-        assertTrue(say(get("/none", LAST)).contains(policy));
-        assertFalse(say(get("/kept", LAST)).contains(policy), "a page that the browser has keeps its own");
+        assertTrue(exchange(get("/", LAST)).contains(policy));
+        assertTrue(exchange(get("/none", LAST)).contains(policy));
+        assertFalse(exchange(get("/kept", LAST)).contains(policy), "a page that the browser has keeps its own");
     }
 
     @Test
-    void whoIsGoneIsNotWaitedFor() throws Exception {
+    void notifiesTheRouteOfADisconnect() throws Exception {
         try (Socket socket = new Socket("127.0.0.1", port())) {
             socket.getOutputStream().write(get("/late").getBytes(ISO_8859_1));
-            assertFalse(waits.get(20, TimeUnit.SECONDS).gone().isDone());
+            assertFalse(waits.get(20, TimeUnit.SECONDS).disconnected().isDone());
             assertEquals(1, server.unanswered());
         }
-        waits.join().gone().get(20, TimeUnit.SECONDS);
+        waits.join().disconnected().get(20, TimeUnit.SECONDS);
         late.complete(HttpAnswer.empty(HttpResponseStatus.OK));
         assertEquals(0, server.unanswered());
     }
@@ -174,73 +174,75 @@ final class HttpServerTest {
                 () -> late.complete(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", "at last")),
                 200,
                 TimeUnit.MILLISECONDS);
-        String answers = say(get("/late") + get("/next", LAST));
+        String answers = exchange(get("/late") + get("/next", LAST));
         assertTrue(answers.indexOf("at last") > 0 && answers.indexOf("at last") < answers.indexOf("/next"), answers);
     }
 
     @Test
-    void theHeadAloneHasTheLengthOfTheWhole() throws Exception {
-        String answer = say("HEAD /abc HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+    void headReportsTheContentLength() throws Exception {
+        String answer = exchange("HEAD /abc HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
         assertTrue(answer.contains("content-length: 30\r\n"), answer);
         assertTrue(answer.endsWith("\r\n\r\n"), answer);
     }
 
     @Test
-    void whatBreaksARuleIsRefusedInWords() throws Exception {
-        assertEquals("404", status(say(get("/none", LAST))));
-        assertEquals("400", status(say("GET / HTTP/1.1\r\n\r\n")));
-        assertEquals("400", status(say("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n")));
-        assertEquals("400", status(say("GET / HTTP/1.1\r\nHost: a\"><script>\r\n\r\n")));
+    void explainsInvalidRequests() throws Exception {
+        assertEquals("404", status(exchange(get("/none", LAST))));
+        assertEquals("400", status(exchange("GET / HTTP/1.1\r\n\r\n")));
+        assertEquals("400", status(exchange("GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n")));
+        assertEquals("400", status(exchange("GET / HTTP/1.1\r\nHost: a\"><script>\r\n\r\n")));
         for (String path : List.of("/../etc/passwd", "/a/%2e%2e/b", "/a/..", "/%5c..%5cwindows", "/%", "/a%0ab", "x")) {
-            assertEquals("400", status(say(get(path))), path);
+            assertEquals("400", status(exchange(get(path))), path);
         }
-        assertEquals("414", status(say(get("/" + "a".repeat(9000)))));
-        assertEquals("431", status(say(get("/", "X: " + "a".repeat(17_000) + "\r\n"))));
-        assertEquals("500", status(say(get("/mistake"))));
-        assertEquals("400", status(say("NONSENSE\r\n\r\n")));
+        assertEquals("414", status(exchange(get("/" + "a".repeat(9000)))));
+        assertEquals("431", status(exchange(get("/", "X: " + "a".repeat(17_000) + "\r\n"))));
+        assertEquals("500", status(exchange(get("/mistake"))));
+        assertEquals("400", status(exchange("NONSENSE\r\n\r\n")));
     }
 
     @Test
     void contentHasALimit() throws Exception {
         String post = "POST /p HTTP/1.1\r\nHost: a\r\nConnection: close\r\n";
-        assertTrue(say(post + "Content-Length: 1000\r\n\r\n" + "a".repeat(1000)).endsWith("false 1000"));
-        assertEquals("413", status(say(post + "Content-Length: 1001\r\n\r\n")));
+        assertTrue(exchange(post + "Content-Length: 1000\r\n\r\n" + "a".repeat(1000))
+                .endsWith("false 1000"));
+        assertEquals("413", status(exchange(post + "Content-Length: 1001\r\n\r\n")));
         assertEquals(
                 "413",
-                status(say(
+                status(exchange(
                         post + "Transfer-Encoding: chunked\r\n\r\n",
                         "1f4\r\n" + "a".repeat(500) + "\r\n",
                         "1f5\r\n" + "a".repeat(501) + "\r\n")));
-        assertEquals("413", status(say(post + "Expect: 100-continue\r\nContent-Length: 5000\r\n\r\n")));
-        String leave = say(post + "Expect: 100-continue\r\nContent-Length: 3\r\n\r\n", "abc");
+        assertEquals("413", status(exchange(post + "Expect: 100-continue\r\nContent-Length: 5000\r\n\r\n")));
+        String leave = exchange(post + "Expect: 100-continue\r\nContent-Length: 3\r\n\r\n", "abc");
         assertEquals("100", status(leave));
         assertTrue(leave.endsWith("false 3"), leave);
     }
 
     @Test
-    void whoTakesTooLongHearsSo() throws Exception {
+    void slowRequestsTimeOut() throws Exception {
         server.close();
         server = server(new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMillis(200), Duration.ofMillis(200)));
         listen();
-        assertEquals("408", status(say("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc")));
-        assertEquals("200", status(say(get("/")))); // The connection is idle, and is closed.
+        assertEquals("408", status(exchange("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nabc")));
+        assertEquals("200", status(exchange(get("/")))); // The connection is idle, and is closed.
         assertEquals(1, server.counters().total(HttpEvent.TIMED_OUT));
     }
 
     @Test
-    void aProxySaysForWhomItSpeaks() throws Exception {
-        String told = "X-Forwarded-For: 203.0.113.9, 192.0.2.7\r\n";
-        assertTrue(say(get("/", told, "X-Forwarded-Proto: https\r\n", LAST)).endsWith("192.0.2.7 true 0"));
-        String answer = say(get("/a?b=c", told, "X-Forwarded-Proto: http\r\n"));
+    void honorsForwardingHeaders() throws Exception {
+        String received = "X-Forwarded-For: 203.0.113.9, 192.0.2.7\r\n";
+        assertTrue(exchange(get("/", received, "X-Forwarded-Proto: https\r\n", LAST))
+                .endsWith("192.0.2.7 true 0"));
+        String answer = exchange(get("/a?b=c", received, "X-Forwarded-Proto: http\r\n"));
         assertEquals("308", status(answer));
         assertTrue(answer.contains("location: https://example.com:8443/a?b=c\r\n"), answer);
     }
 
     @Test
-    void longAnswersAreCompressedForThoseWhoWant() throws Exception {
+    void compressesLongResponsesOnRequest() throws Exception {
         String padding = "/" + "a".repeat(3000);
-        assertTrue(say(get(padding, LAST)).length() > 3000);
-        String answer = say(get(padding, "Accept-Encoding: gzip\r\n", LAST));
+        assertTrue(exchange(get(padding, LAST)).length() > 3000);
+        String answer = exchange(get(padding, "Accept-Encoding: gzip\r\n", LAST));
         assertTrue(answer.contains("content-encoding: gzip") && answer.length() < 500, answer);
     }
 
@@ -265,12 +267,12 @@ final class HttpServerTest {
         assertEquals("grüß", heard.get(10, TimeUnit.SECONDS));
         socket.abort();
         String upgrade = "Upgrade: websocket\r\nConnection: upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
-        assertEquals("400", status(say(get("/", upgrade, "Sec-WebSocket-Version: 13\r\n"))));
-        assertEquals("426", status(say(get("/", upgrade, "Sec-WebSocket-Version: 8\r\n"))));
+        assertEquals("400", status(exchange(get("/", upgrade, "Sec-WebSocket-Version: 13\r\n"))));
+        assertEquals("426", status(exchange(get("/", upgrade, "Sec-WebSocket-Version: 8\r\n"))));
     }
 
     @Test
-    void theOldestStrangerMakesRoom() throws Exception {
+    void displacesTheOldestUnauthenticatedConnection() throws Exception {
         server.close();
         server = server(new HttpLimits(100, 2, 8192, 8192, 1 << 20, Duration.ofSeconds(20), Duration.ofSeconds(20)));
         listen();
@@ -281,7 +283,7 @@ final class HttpServerTest {
             assertEquals('H', first.getInputStream().read());
             second.getOutputStream().write(get("/").getBytes(ISO_8859_1));
             assertEquals('H', second.getInputStream().read());
-            assertEquals("200", status(say(get("/", LAST))));
+            assertEquals("200", status(exchange(get("/", LAST))));
             first.getInputStream().readAllBytes(); // The read returns because the connection was closed.
         }
     }

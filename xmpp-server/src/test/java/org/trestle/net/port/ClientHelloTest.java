@@ -38,7 +38,7 @@ final class ClientHelloTest {
     }
 
     @Test
-    void tellsNameAndProtocols() throws Exception {
+    void parsesNameAndProtocols() throws Exception {
         ByteBuf bytes = Unpooled.wrappedBuffer(hello("example.com", "xmpp-client", "h2"));
         assertEquals(new ClientHello("example.com", List.of("xmpp-client", "h2")), ClientHello.read(bytes));
         assertEquals(0, bytes.readerIndex());
@@ -65,15 +65,17 @@ final class ClientHelloTest {
     }
 
     @Test
-    void isBrokenWhenItIsNone() {
-        assertSame(ClientHello.BROKEN, ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 0})));
-        assertSame(ClientHello.BROKEN, ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 4, 2, 0, 0, 0
-        })));
-        assertSame(ClientHello.BROKEN, ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 4, 1, 0, 0, 0
-        })));
+    void detectsMalformedInput() {
+        assertSame(ClientHello.MALFORMED, ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 0})));
+        assertSame(
+                ClientHello.MALFORMED,
+                ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 4, 2, 0, 0, 0})));
+        assertSame(
+                ClientHello.MALFORMED,
+                ClientHello.read(Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0, 4, 1, 0, 0, 0})));
         ByteBuf endless =
                 Unpooled.wrappedBuffer(new byte[] {0x16, 3, 1, 0x7f, (byte) 0xff, 1, (byte) 0xff}, new byte[20_000]);
-        assertSame(ClientHello.BROKEN, ClientHello.read(endless));
+        assertSame(ClientHello.MALFORMED, ClientHello.read(endless));
     }
 
     @Test

@@ -28,17 +28,17 @@ import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.toolbox.JSON;
 import org.shredzone.acme4j.toolbox.JSONBuilder;
 import org.trestle.net.HostNames;
-import org.trestle.node.pki.Authority;
 import org.trestle.node.pki.PemText;
+import org.trestle.node.pki.TestCa;
 
 /** A local ACME server (RFC 8555) that verifies signatures and nonces and validates challenges against the nodes. */
 public final class AcmeServer implements AutoCloseable {
     private static final String ERROR = "urn:ietf:params:acme:error:";
 
     private final HttpServer http;
-    private final Authority root;
-    private final Authority lower;
-    private final NameCheck check;
+    private final TestCa root;
+    private final TestCa lower;
+    private final ChallengeValidator check;
     private final Set<String> nonces = ConcurrentHashMap.newKeySet();
     private final Map<String, PublicJsonWebKey> accounts = new ConcurrentHashMap<>();
     private final Map<String, Order> orders = new ConcurrentHashMap<>();
@@ -99,9 +99,9 @@ public final class AcmeServer implements AutoCloseable {
 
     /** @param ports the nodes' ports for each challenge type, which are contacted in rotation */
     public AcmeServer(int port, Map<String, List<Integer>> ports) throws Exception {
-        this.root = Authority.root("Test root");
-        this.lower = root.below("Test authority");
-        this.check = new NameCheck(ports);
+        this.root = TestCa.root("Test root");
+        this.lower = root.intermediate("Test authority");
+        this.check = new ChallengeValidator(ports);
         this.http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         http.setExecutor(Executors.newCachedThreadPool());
         http.createContext("/", this::serve);
@@ -287,7 +287,7 @@ public final class AcmeServer implements AutoCloseable {
             String thumbprint = key.calculateBase64urlEncodedThumbprint("SHA-256");
             String token = token(order, name);
             try {
-                check.look(type, name, token, token + "." + thumbprint);
+                check.validate(type, name, token, token + "." + thumbprint);
                 order.status.put(name, "valid");
             } catch (Problem wrong) {
                 order.problems.put(name, wrong);

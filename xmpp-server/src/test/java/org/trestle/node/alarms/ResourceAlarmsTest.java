@@ -35,7 +35,7 @@ final class ResourceAlarmsTest {
         budget.acquire(1);
         assertEquals(
                 List.of("node1: the budget for the replicated state is nearly full (state: 80 MiB of 100 MiB in use)"),
-                budgets.now().stream().map(Alarm::words).toList());
+                budgets.now().stream().map(Alarm::description).toList());
         budget.release(1);
         assertEquals(List.of(), budgets.now());
     }
@@ -43,7 +43,7 @@ final class ResourceAlarmsTest {
     @Test
     void aRefusalRaisesTheAlarmForOneMinute() {
         assertFalse(budget.tryAcquire(51 * MIB, Priority.UNAUTHENTICATED));
-        assertTrue(budgets.now().get(0).words().contains("has refused requests"));
+        assertTrue(budgets.now().get(0).description().contains("has refused requests"));
         nanos.addAndGet(Duration.ofSeconds(59).toNanos());
         assertEquals(1, budgets.now().size());
         nanos.addAndGet(Duration.ofSeconds(1).toNanos());

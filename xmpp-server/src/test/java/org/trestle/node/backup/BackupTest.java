@@ -34,16 +34,16 @@ final class BackupTest {
     /** A backup written by the first release, which all later releases must be able to read. */
     private static final Path STORED = Path.of("src/test/resources/released/version-1.bak");
 
-    private static final Contents CONTENTS = new Contents(
+    private static final BackupManifest CONTENTS = new BackupManifest(
             Instant.parse("2026-11-21T15:30:00Z"),
             "0.1.0",
             7,
             "",
             true,
             List.of(
-                    new Contents.Member(
+                    new BackupManifest.Member(
                             "node1", "10.0.0.1:5290", "10.0.0.1:5222", Map.of("node.state", utf8("enabled=true"))),
-                    new Contents.Member("node2", "[fe80::1]:5290", "[fe80::1]:5222", null)));
+                    new BackupManifest.Member("node2", "[fe80::1]:5290", "[fe80::1]:5222", null)));
 
     private final LocalTables tables = new LocalTables();
 
@@ -66,18 +66,18 @@ final class BackupTest {
 
     private byte[] backup() throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        BackupWriter.write(file, Seal.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
+        BackupWriter.write(file, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
         return file.toByteArray();
     }
 
     private static BackupReader open(byte[] file) throws IOException {
         ByteArrayInputStream in = new ByteArrayInputStream(file);
-        return new BackupReader(in, Seal.read(new DataInputStream(in), PASSPHRASE));
+        return new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE));
     }
 
-    private int goBack(byte[] file, boolean running, Set<String> guests) throws IOException, ConsoleException {
-        LargeChange change = new LargeChange(tables, running, () -> {});
-        new Differences(tables.image(), running, guests::contains, change::add).find(open(file));
+    private int rollBack(byte[] file, boolean running, Set<String> guests) throws IOException, ConsoleException {
+        ChunkedChange change = new ChunkedChange(tables, running, () -> {});
+        new BackupDiff(tables.image(), running, guests::contains, change::add).find(open(file));
         int total = change.total();
         if (total > 0) {
             change.commit();
@@ -86,27 +86,27 @@ final class BackupTest {
     }
 
     @Test
-    void whatTheFirstVersionWroteIsRead() throws IOException {
+    void readsFirstReleaseFormat() throws IOException {
         put("users", "alice@x", "key");
         put("callbridges", "cb1", "secret");
         if (System.getProperty("trestle.golden", "").equals("write")) {
             Files.write(STORED, backup());
         }
         BackupReader stored = open(Files.readAllBytes(STORED));
-        Contents.Member first = stored.contents().members().get(0);
+        BackupManifest.Member first = stored.contents().members().get(0);
         assertArrayEquals(
                 utf8("enabled=true"), Objects.requireNonNull(first.files()).get("node.state"));
         assertEquals("10.0.0.1", first.address());
         assertNull(stored.contents().members().get(1).files());
-        assertEquals(CONTENTS.made(), stored.contents().made());
+        assertEquals(CONTENTS.createdAt(), stored.contents().createdAt());
         assertTrue(stored.contents().clustered());
-        Summary summary = Summary.of(stored);
+        BackupSummary summary = BackupSummary.of(stored);
         assertEquals(Map.of("users", 1, "callbridges", 1), summary.rows());
-        assertEquals("1 user, 1 call bridge", summary.words());
+        assertEquals("1 user, 1 call bridge", summary.describe());
     }
 
     @Test
-    void aRunningClusterKeepsWhatIsOfThisHour() throws Exception {
+    void rollbackPreservesLiveState() throws Exception {
         for (String user : List.of("alice@x", "bob@x")) {
             put("users", user, "old");
             put(MESSAGES, user + "/1", "waits");
@@ -129,7 +129,7 @@ final class BackupTest {
         put(".page-sessions", "admin", "now");
         put("cluster", "ca", "key");
 
-        assertTrue(goBack(file, true, Set.of("guest@x")) > 0);
+        assertTrue(rollBack(file, true, Set.of("guest@x")) > 0);
         assertEquals("old", get("users", "alice@x"));
         assertNull(get(MESSAGES, "alice@x/1"), "nobody gets a message twice");
         assertEquals("came since", get(MESSAGES, "alice@x/2"));
@@ -143,11 +143,11 @@ final class BackupTest {
         assertEquals("waits", get(MESSAGES, "guest@x/1"));
         assertEquals("now", get(".page-sessions", "admin"));
         assertEquals("key", get("cluster", "ca"));
-        assertEquals(0, goBack(file, true, Set.of("guest@x")));
+        assertEquals(0, rollBack(file, true, Set.of("guest@x")));
     }
 
     @Test
-    void anEmptyNodeGetsAllOfIt() throws Exception {
+    void restoreLoadsEverythingIntoEmptyNode() throws Exception {
         put("users", "alice@x", "key");
         put(MESSAGES, "alice@x/1", "waits");
         put("cluster", "ca", "key");
@@ -157,7 +157,7 @@ final class BackupTest {
         delete("cluster", "ca");
         put("domains", "own.example", "");
 
-        goBack(file, false, Set.of());
+        rollBack(file, false, Set.of());
         assertEquals("key", get("users", "alice@x"));
         assertEquals("waits", get(MESSAGES, "alice@x/1"));
         assertNull(get("cluster", "ca"), "an identity never comes back");
@@ -165,7 +165,7 @@ final class BackupTest {
     }
 
     @Test
-    void howeverMuchItIsItCountsAtOnePlaceOfTheLog() throws Exception {
+    void largeRollbackIsAtomic() throws Exception {
         String value = "k".repeat(300);
         for (int from = 0; from < 10_000; from += 500) {
             Change.Builder change = Change.of();
@@ -182,7 +182,7 @@ final class BackupTest {
         tables.watch(
                 "users",
                 (before, after) -> versions.add(Objects.requireNonNull(after).version()));
-        assertEquals(5_000, goBack(file, true, Set.of()));
+        assertEquals(5_000, rollBack(file, true, Set.of()));
         assertEquals(1, versions.size());
         assertEquals(10_000, tables.image().size("users"));
         assertNotNull(get("users", "user4444@x"));

@@ -16,13 +16,13 @@ import org.trestle.node.shell.ConsoleException;
 public final class TestBackup {
     private static final String PASSPHRASE = "correct horse battery";
 
-    private static final Contents CONTENTS = new Contents(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
+    private static final BackupManifest CONTENTS = new BackupManifest(Instant.EPOCH, "0.1.0", 1, "", true, List.of());
 
     private final byte[] file;
 
     public TestBackup(Tables tables) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        BackupWriter.write(out, Seal.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
+        BackupWriter.write(out, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
         file = out.toByteArray();
     }
 
@@ -33,7 +33,8 @@ public final class TestBackup {
     /** Returns a backup as earlier releases wrote it, with temporary rooms and occupants. */
     public static TestBackup withLiveRooms(Tables tables) throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        SealedOutput sealed = new SealedOutput(file, Seal.of(PASSPHRASE, new SecureRandom()));
+        EncryptingOutputStream sealed =
+                new EncryptingOutputStream(file, BackupCipher.of(PASSPHRASE, new SecureRandom()));
         BackupWriter.FORMAT.write(sealed, out -> {
             CONTENTS.write(out);
             for (String table : List.of("users", "room-events", "room-occupants", "rooms")) {
@@ -54,9 +55,9 @@ public final class TestBackup {
     /** Runs one round of a rollback, or of a restore if {@code running} is false, and returns the number of writes. */
     public int apply(Tables tables, boolean running) throws IOException, ConsoleException {
         ByteArrayInputStream in = new ByteArrayInputStream(file);
-        LargeChange change = new LargeChange(tables, running, () -> {});
-        Differences differences = new Differences(tables.image(), running, account -> false, change::add);
-        differences.find(new BackupReader(in, Seal.read(new DataInputStream(in), PASSPHRASE)));
+        ChunkedChange change = new ChunkedChange(tables, running, () -> {});
+        BackupDiff differences = new BackupDiff(tables.image(), running, account -> false, change::add);
+        differences.find(new BackupReader(in, BackupCipher.read(new DataInputStream(in), PASSPHRASE)));
         if (change.total() > 0) {
             change.commit();
         }

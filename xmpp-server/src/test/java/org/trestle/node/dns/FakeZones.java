@@ -12,9 +12,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.NodeConfig;
-import org.trestle.node.people.Everyone;
+import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.DnsState;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.xbill.DNS.EDNSOption;
@@ -45,7 +45,7 @@ public final class FakeZones {
     private final Map<InetSocketAddress, Integer> failures = new LinkedHashMap<>();
 
     /** Returns the correct zone with the given replacements applied. Lines that become empty are omitted. */
-    public static String[] right(String... replacements) {
+    public static String[] correctZone(String... replacements) {
         List<String> lines = new ArrayList<>();
         for (String line : RIGHT) {
             String changed = line;
@@ -77,7 +77,7 @@ public final class FakeZones {
     public FakeZones other(String address, String... lines) {
         List<Record> records = new ArrayList<>();
         for (String line : lines) {
-            records.add(RecordLine.known(line));
+            records.add(ZoneRecordFormat.parseStored(line));
         }
         zones.put(at(address), records);
         return this;
@@ -87,7 +87,7 @@ public final class FakeZones {
      * Returns the zone from an article about Cisco Meeting Server, in which one call bridge record has the client port
      * and the TTL is a day.
      */
-    public static FakeZones ofTheOlderArticle() {
+    public static FakeZones misconfiguredExample() {
         return new FakeZones()
                 .server(
                         "10.61.7.53",
@@ -102,12 +102,12 @@ public final class FakeZones {
     }
 
     /** Returns the command dependencies of a node that uses these resolvers and answers other nodes' checks. */
-    public DnsCommands.Parts node(Cluster cluster, SharedSettings settings, NodeChanges changes) {
-        Resolver resolver = resolver(() -> changes.now().dns());
+    public DnsCommands.Dependencies node(Cluster cluster, SharedSettings settings, NodeStateManager changes) {
+        DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0);
-        Sites sites = new Sites(cluster, settings, listen, List::of);
-        DnsCheck check = new DnsCheck(sites, resolver, new Everyone(cluster), Runnable::run);
-        return new DnsCommands.Parts(changes, resolver, sites, check, () -> false);
+        ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, listen, List::of);
+        DnsCheck check = new DnsCheck(sites, resolver, new ClusterQuery(cluster), Runnable::run);
+        return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> false);
     }
 
     /** Makes a resolver fail the next few queries. */
@@ -118,14 +118,14 @@ public final class FakeZones {
 
     private static InetSocketAddress at(String address) {
         try {
-            return Server.of(address);
+            return ResolverAddress.of(address);
         } catch (ConsoleException wrong) {
             throw new IllegalArgumentException(wrong);
         }
     }
 
-    public Resolver resolver(Supplier<DnsState> state) {
-        return new Resolver(state, () -> machine, OneServer::new);
+    public DnsResolver resolver(Supplier<DnsState> state) {
+        return new DnsResolver(state, () -> machine, OneServer::new);
     }
 
     private final class OneServer implements org.xbill.DNS.Resolver {

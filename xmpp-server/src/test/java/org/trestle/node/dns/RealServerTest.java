@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.Finding;
-import org.trestle.node.dns.Publication.Node;
-import org.trestle.node.dns.Publication.Site;
+import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
+import org.trestle.node.dns.ExpectedRecords.Node;
 import org.trestle.node.settings.DnsState;
 import org.xbill.DNS.Type;
 
 /** Tests against a real authoritative server, NSD from NLnet Labs, which listens only on a loopback address. */
 @Timeout(120)
 final class RealServerTest {
-    private static final Site SITE =
-            new Site(List.of("example.com"), List.of(new Node("xmpp1", "10.61.7.1", 5222, null)), 5223, 0, 8443);
+    private static final ClusterTopology SITE = new ClusterTopology(
+            List.of("example.com"), List.of(new Node("xmpp1", "10.61.7.1", 5222, null)), 5223, 0, 8443);
     private static final int TRIES = 600;
 
     @TempDir
@@ -38,7 +38,7 @@ final class RealServerTest {
 
     private Process server;
     private InetSocketAddress address;
-    private Resolver resolver;
+    private DnsResolver resolver;
 
     @BeforeEach
     void start() throws Exception {
@@ -84,14 +84,14 @@ final class RealServerTest {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile())
                 .start();
-        resolver = new Resolver(() -> DnsState.OF_THE_MACHINE, () -> List.of(address));
+        resolver = new DnsResolver(() -> DnsState.SYSTEM_DEFAULT, () -> List.of(address));
         awaitAnswer();
     }
 
     private void awaitAnswer() throws IOException {
         for (int i = 0; i < TRIES && server.isAlive(); i++) {
             // No sleep is needed, because each unanswered query waits for its timeout.
-            if (resolver.ask(address, Reply.name("ns.example.com"), Type.A)
+            if (resolver.query(address, DnsReply.name("ns.example.com"), Type.A)
                     .toCompletableFuture()
                     .join()
                     .answered()) {
@@ -115,17 +115,18 @@ final class RealServerTest {
 
     @Test
     void itsAnswersAreUnderstood() {
-        Survey survey = Survey.of(resolver, Publication.wanted(SITE))
+        DnsSurvey survey = DnsSurvey.of(resolver, ExpectedRecords.services(SITE))
                 .toCompletableFuture()
                 .join();
-        List<Finding> found = Lint.findings(survey, Publication.lines(SITE), Sites.addresses(SITE, resolver));
+        List<Finding> found = DnsLinter.findings(
+                survey, ExpectedRecords.lines(SITE), ClusterTopologySource.addresses(SITE, resolver));
         assertEquals(2, found.size(), found::toString);
-        assertTrue(found.get(0).words().contains("alias.example.com) names an alias (CNAME)"), found::toString);
+        assertTrue(found.get(0).description().contains("alias.example.com) names an alias (CNAME)"), found::toString);
         assertTrue(
-                found.get(1).words().contains("_xmpp-component._tcp.example.com has no SRV record")
-                        && found.get(1).words().endsWith("says NXDOMAIN, and may be cached for 1 min 0 s"),
+                found.get(1).description().contains("_xmpp-component._tcp.example.com has no SRV record")
+                        && found.get(1).description().endsWith("says NXDOMAIN, and may be cached for 1 min 0 s"),
                 found::toString);
-        Places places = Places.of(resolver, "_xmpp-client._tcp.example.com")
+        SrvTargets places = SrvTargets.of(resolver, "_xmpp-client._tcp.example.com")
                 .toCompletableFuture()
                 .join();
         assertEquals(2, places.all().size());

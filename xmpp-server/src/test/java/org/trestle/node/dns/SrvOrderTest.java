@@ -14,12 +14,12 @@ import org.xbill.DNS.SRVRecord;
 final class SrvOrderTest {
     private static List<SRVRecord> records(String... data) {
         return Stream.of(data)
-                .map(each -> (SRVRecord) RecordLine.known("_x._tcp.example.com. 300 IN SRV " + each))
+                .map(each -> (SRVRecord) ZoneRecordFormat.parseStored("_x._tcp.example.com. 300 IN SRV " + each))
                 .toList();
     }
 
     @Test
-    void priorityComesFirstAndWeightIsChance() {
+    void ordersByPriorityThenRandomlyByWeight() {
         List<SRVRecord> records = records("10 0 1 last.", "0 60 1 a.", "0 20 1 b.", "0 20 1 c.", "0 0 1 never.");
         Map<String, Integer> first = new HashMap<>();
         Random random = new Random(2782);
@@ -35,7 +35,7 @@ final class SrvOrderTest {
     }
 
     @Test
-    void whoHasNoWeightIsTriedAllTheSame() {
+    void zeroWeightTargetsAreIncluded() {
         assertEquals(
                 2, SrvOrder.of(records("0 0 1 a.", "0 0 1 b."), new Random(1)).size());
     }

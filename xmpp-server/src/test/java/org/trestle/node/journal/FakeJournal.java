@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Ending;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.people.TextRows;
+import org.trestle.node.sessions.TextRows;
 
 /** The journal of a night in which the second of three nodes led and was killed. */
 public final class FakeJournal {
@@ -21,17 +21,17 @@ public final class FakeJournal {
 
     private FakeJournal() {}
 
-    static List<Entry> night() {
+    static List<JournalEntry> night() {
         Instant start = KILLED.plusMillis(143).minusSeconds(60);
         return List.of(
-                new Run(SECOND, "xmpp2", 7, start.minusSeconds(3), null, null),
-                new Term(3, SECOND, "xmpp2", start, null, null, null),
-                new Run(SECOND, "xmpp2", 7, null, KILLED, Ending.KILLED),
-                new Term(4, FIRST, "xmpp1", KILLED.plusMillis(143), "xmpp2", Duration.ofMillis(143), null),
-                new Move(
+                new EpochEntry(SECOND, "xmpp2", 7, start.minusSeconds(3), null, null),
+                new TermEntry(3, SECOND, "xmpp2", start, null, null, null),
+                new EpochEntry(SECOND, "xmpp2", 7, null, KILLED, NodeDownReason.KILLED),
+                new TermEntry(4, FIRST, "xmpp1", KILLED.plusMillis(143), "xmpp2", Duration.ofMillis(143), null),
+                new BridgeMove(
                         "cb1.example.com", "12>40", KILLED.plusMillis(1100), "xmpp2", "xmpp1", Duration.ofMillis(1020)),
-                new Move("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
-                new Run(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
+                new BridgeMove("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
+                new EpochEntry(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
     }
 
     /** A node that has it in its file. */
@@ -39,7 +39,7 @@ public final class FakeJournal {
         try {
             Files.write(
                     data.resolve("journal"),
-                    TextRows.encode(night().stream().map(Entry::row).toList()));
+                    TextRows.encode(night().stream().map(JournalEntry::row).toList()));
         } catch (IOException unwritable) {
             throw new UncheckedIOException(unwritable);
         }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Ending;
-import org.trestle.node.journal.Timeline.Chapter;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.node.journal.Timeline.TermSummary;
 
 /** What several nodes have seen of one night becomes one story. */
 final class TimelineTest {
@@ -21,10 +21,10 @@ final class TimelineTest {
     private static final String ONE = "1f00000000000001";
     private static final String TWO = "2f00000000000002";
 
-    private final Book book = new Book();
+    private final JournalStore book = new JournalStore();
 
-    private static Term term(int number, String leader, int second, @Nullable Integer gapMillis) {
-        return new Term(
+    private static TermEntry term(int number, String leader, int second, @Nullable Integer gapMillis) {
+        return new TermEntry(
                 number,
                 leader,
                 "xmpp" + leader.charAt(0),
@@ -34,23 +34,23 @@ final class TimelineTest {
                 null);
     }
 
-    private static Run end(String node, int epoch, int millis, Ending why) {
-        return new Run(node, "xmpp" + node.charAt(0), epoch, null, THEN.plusMillis(millis), why);
+    private static EpochEntry end(String node, int epoch, int millis, NodeDownReason why) {
+        return new EpochEntry(node, "xmpp" + node.charAt(0), epoch, null, THEN.plusMillis(millis), why);
     }
 
-    private Chapter first() {
-        return new Timeline(book.all()).chapters(Instant.MIN, 9).get(1);
+    private TermSummary first() {
+        return new Timeline(book.all()).summaries(Instant.MIN, 9).get(1);
     }
 
     @Test
     void theOrderInWhichNodesAnswerChangesNothing() {
-        List<Entry> seen = new ArrayList<>(FakeJournal.night());
-        seen.add(new Term(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // by one that was cut off
-        seen.add(new Run(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), Ending.SILENT));
-        List<Entry> expected = null;
+        List<JournalEntry> seen = new ArrayList<>(FakeJournal.night());
+        seen.add(new TermEntry(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // by one that was cut off
+        seen.add(new EpochEntry(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
+        List<JournalEntry> expected = null;
         for (int i = 0; i < 20; i++) {
             Collections.shuffle(seen, new Random(i));
-            Book each = new Book();
+            JournalStore each = new JournalStore();
             seen.forEach(each::add);
             assertFalse(each.add(each.rows()), "what is known is no news");
             expected = expected == null ? each.all() : expected;
@@ -62,26 +62,26 @@ final class TimelineTest {
     void aKilledLeaderEndsItsTermWhenItWasLastHeard() {
         book.add(term(7, ONE, -60, null));
         book.add(term(8, TWO, 0, 143));
-        book.add(end(ONE, 5, -143, Ending.SILENT));
-        book.add(end(ONE, 5, -140, Ending.KILLED));
+        book.add(end(ONE, 5, -143, NodeDownReason.SILENT));
+        book.add(end(ONE, 5, -140, NodeDownReason.KILLED));
         assertEquals(
-                new Chapter(
+                new TermSummary(
                         term(7, ONE, -60, null),
                         THEN.minusMillis(143),
-                        Reason.KILLED,
+                        EndReason.KILLED,
                         Duration.ofMillis(143),
                         List.of()),
                 first());
     }
 
     @Test
-    void aLeaderThatGoesOnHandedOverOrWasLate() {
+    void aLeaderThatKeepsRunningTransferredLeadershipOrWasLate() {
         book.add(term(7, ONE, -60, null));
         book.add(term(8, TWO, 0, 20));
-        book.add(end(ONE, 5, 600_000, Ending.KILLED)); // much later
-        assertEquals(Reason.LATE, first().why());
-        book.add(new Term(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), Reason.HANDED_OVER));
-        assertEquals(Reason.HANDED_OVER, first().why());
+        book.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
+        assertEquals(EndReason.LATE, first().why());
+        book.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
+        assertEquals(EndReason.HANDED_OVER, first().why());
         assertEquals(Duration.ofMillis(31), first().gap(), "who gave it away knows for how long nobody led");
     }
 
@@ -89,27 +89,27 @@ final class TimelineTest {
     void afterAPowerFailureTheLastSignOfLifeTells() {
         book.add(term(7, ONE, -60, null));
         book.add(term(8, TWO, 900, null));
-        book.add(end(ONE, 5, -1000, Ending.KILLED));
-        assertEquals(Reason.KILLED, first().why());
+        book.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
+        assertEquals(EndReason.KILLED, first().why());
         assertEquals(Duration.ofSeconds(901), first().gap());
     }
 
     @Test
     void aDeadNodeThatIsRemovedLaterWasKilledAllTheSame() {
-        book.add(end(ONE, 5, 0, Ending.KILLED));
-        book.add(end(ONE, 5, 90_000, Ending.REMOVED));
-        assertEquals(List.of(end(ONE, 5, 0, Ending.KILLED)), book.all());
+        book.add(end(ONE, 5, 0, NodeDownReason.KILLED));
+        book.add(end(ONE, 5, 90_000, NodeDownReason.REMOVED));
+        assertEquals(List.of(end(ONE, 5, 0, NodeDownReason.KILLED)), book.all());
     }
 
     @Test
     void aNodeThatWasAwayForAMomentIsKilledOnce() {
         book.add(term(7, ONE, -60, null));
-        book.add(new Run(TWO, "xmpp2", 5, THEN, null, null));
-        book.add(new Run(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
-        book.add(end(TWO, 5, 60_000, Ending.KILLED)); // by itself, when it is there again
-        book.add(end(TWO, 9, 67_000, Ending.SILENT));
+        book.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
+        book.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
+        book.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // by itself, when it is there again
+        book.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
         List<Timeline.Event> events =
-                new Timeline(book.all()).chapters(Instant.MIN, 9).get(0).events();
+                new Timeline(book.all()).summaries(Instant.MIN, 9).get(0).events();
         assertEquals(
                 List.of("node-new " + THEN, "node-lost " + THEN.plusSeconds(67)),
                 events.stream().map(event -> event.what() + " " + event.at()).toList());
@@ -117,11 +117,14 @@ final class TimelineTest {
 
     @Test
     void theOldestIsForgotten() {
-        for (int i = 1; i <= 3 * Book.MOST; i++) {
+        for (int i = 1; i <= 3 * JournalStore.MAX_ENTRIES; i++) {
             book.add(term(i, ONE, i, null));
         }
-        List<Entry> kept = book.all();
-        assertTrue(kept.size() >= Book.MOST && kept.size() < 2 * Book.MOST, () -> kept.size() + " are kept");
-        assertEquals(term(3 * Book.MOST, ONE, 3 * Book.MOST, null), kept.get(kept.size() - 1));
+        List<JournalEntry> kept = book.all();
+        assertTrue(
+                kept.size() >= JournalStore.MAX_ENTRIES && kept.size() < 2 * JournalStore.MAX_ENTRIES,
+                () -> kept.size() + " are kept");
+        assertEquals(
+                term(3 * JournalStore.MAX_ENTRIES, ONE, 3 * JournalStore.MAX_ENTRIES, null), kept.get(kept.size() - 1));
     }
 }

@@ -20,32 +20,32 @@ import org.junit.jupiter.api.Test;
 import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
-import org.trestle.node.pki.Authority.Issued;
-import org.trestle.node.pki.Authority.Wish;
+import org.trestle.node.pki.TestCa.CertificateSpec;
+import org.trestle.node.pki.TestCa.Issued;
 
 /** Tests which chain is sent and whether clients would accept it. */
 final class IdentityFilesTest {
     private static final Instant NOW = Instant.now();
 
     @Test
-    void theChainIsPutTogetherFromWhateverIsThere() throws Exception {
-        Authority root = Authority.root("Root");
-        Authority upper = root.below("Upper");
-        Authority lower = upper.below("Lower");
-        Issued issued = lower.issue(new Wish("CN=example.com", "example.com"));
+    void buildsTheChainFromCertificatesInAnyOrder() throws Exception {
+        TestCa root = TestCa.root("Root");
+        TestCa upper = root.intermediate("Upper");
+        TestCa lower = upper.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=example.com", "example.com"));
         List<X509Certificate> chain = List.of(issued.certificate(), lower.certificate(), upper.certificate());
         List<X509Certificate> all = new ArrayList<>(chain);
         all.add(root.certificate());
         all.add(lower.certificate());
         for (int i = 0; i < 120; i++) {
-            all.add(Authority.root("Another " + i).certificate());
+            all.add(TestCa.root("Another " + i).certificate());
         }
         Random random = new Random(20);
         for (int i = 0; i < 10; i++) {
             Collections.shuffle(all, random);
             ServerIdentity identity = identity(issued, pem(all), null);
             assertEquals(chain, identity.chain(), "the issuers in their order, and no root");
-            assertEquals(List.of(), Objections.to(identity, "example.com", NOW));
+            assertEquals(List.of(), CertificateChecks.problems(identity, "example.com", NOW));
         }
         assertEquals(
                 chain,
@@ -57,27 +57,27 @@ final class IdentityFilesTest {
     }
 
     @Test
-    void ofTwoWithTheSameKeyTheNewerCounts() throws Exception {
-        Authority root = Authority.root("Root");
-        Issued former =
-                root.issue(new Wish("CN=example.com", "example.com").valid(Duration.ofDays(90), Duration.ofDays(-1)));
-        Issued newer = root.issue(new Wish("CN=example.com", "example.com").with(former.key()));
+    void prefersTheNewerCertificateForAKey() throws Exception {
+        TestCa root = TestCa.root("Root");
+        Issued former = root.issue(
+                new CertificateSpec("CN=example.com", "example.com").valid(Duration.ofDays(90), Duration.ofDays(-1)));
+        Issued newer = root.issue(new CertificateSpec("CN=example.com", "example.com").with(former.key()));
         ServerIdentity identity = identity(
                 former, pem(List.of(former.certificate(), newer.certificate())), pem(List.of(root.certificate())));
         assertEquals(List.of(newer.certificate()), identity.chain());
     }
 
     @Test
-    void aKeyThatCannotServeIsCalledWhatItIs() throws Exception {
-        Authority root = Authority.root("Root");
-        Issued brainpool = root.issue(new Wish("CN=a", "a.example").with(Authority.ec("brainpoolP256r1")));
+    void explainsAnUnusableKey() throws Exception {
+        TestCa root = TestCa.root("Root");
+        Issued brainpool = root.issue(new CertificateSpec("CN=a", "a.example").with(TestCa.ec("brainpoolP256r1")));
         PkiException refused =
                 assertThrows(PkiException.class, () -> identity(brainpool, PemText.write(brainpool.holder()), null));
         assertEquals(
                 "the key a.key uses the curve brainpoolP256r1, which TLS cannot use here; \"pki csr\" creates a key that"
                         + " every client supports, and a request for its certificate",
                 refused.getMessage());
-        Issued other = root.issue(new Wish("CN=a", "a.example"));
+        Issued other = root.issue(new CertificateSpec("CN=a", "a.example"));
         refused = assertThrows(PkiException.class, () -> identity(brainpool, PemText.write(other.holder()), null));
         assertEquals(
                 "the key a.key does not belong to the certificate a.crt: use the key with which this certificate was"
@@ -86,56 +86,70 @@ final class IdentityFilesTest {
     }
 
     @Test
-    void whatKeepsClientsOutIsSaid() throws Exception {
-        Authority root = Authority.root("Root");
-        Authority lower = root.below("Lower");
+    void reportsWhyClientsWouldRejectACertificate() throws Exception {
+        TestCa root = TestCa.root("Root");
+        TestCa lower = root.intermediate("Lower");
         assertObjects(
-                "it has expired", root, new Wish("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1)));
+                "it has expired",
+                root,
+                new CertificateSpec("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1)));
         assertObjects(
                 "it is not valid before",
                 root,
-                new Wish("CN=a", "example.com").valid(Duration.ofDays(-1), Duration.ofDays(9)));
+                new CertificateSpec("CN=a", "example.com").valid(Duration.ofDays(-1), Duration.ofDays(9)));
         assertObjects(
                 "it is for a.example, *.b.example, not for example.com",
                 root,
-                new Wish("CN=example.com", "a.example", "*.b.example"));
-        assertObjects("it is for *.example.com, not for example.com", root, new Wish("CN=a", "*.example.com"));
-        assertObjects("it names no host", root, new Wish("CN=example.com"));
+                new CertificateSpec("CN=example.com", "a.example", "*.b.example"));
         assertObjects(
-                "it is not for servers", root, new Wish("CN=a", "example.com").onlyFor(KeyPurposeId.id_kp_clientAuth));
+                "it is for *.example.com, not for example.com", root, new CertificateSpec("CN=a", "*.example.com"));
+        assertObjects("it names no host", root, new CertificateSpec("CN=example.com"));
+        assertObjects(
+                "it is not for servers",
+                root,
+                new CertificateSpec("CN=a", "example.com").onlyFor(KeyPurposeId.id_kp_clientAuth));
         for (String few : List.of("Ed25519", "Ed448", "RSASSA-PSS")) {
-            assertObjects("its key uses " + few, root, new Wish("CN=a", "example.com").with(Authority.key(few)));
+            assertObjects(
+                    "its key uses " + few, root, new CertificateSpec("CN=a", "example.com").with(TestCa.key(few)));
         }
-        assertObjects("it is signed with SHA1withECDSA", root, new Wish("CN=a", "example.com").signed("SHA1withECDSA"));
-        Issued alone = lower.issue(new Wish("CN=a", "example.com"));
-        List<String> found = Objections.to(identity(alone, PemText.write(alone.holder()), null), "example.com", NOW);
+        assertObjects(
+                "it is signed with SHA1withECDSA",
+                root,
+                new CertificateSpec("CN=a", "example.com").signed("SHA1withECDSA"));
+        Issued alone = lower.issue(new CertificateSpec("CN=a", "example.com"));
+        List<String> found =
+                CertificateChecks.problems(identity(alone, PemText.write(alone.holder()), null), "example.com", NOW);
         assertEquals(1, found.size(), found.toString());
         assertTrue(found.get(0).startsWith("the certificate of its issuer is missing (CN=Lower)"), found.get(0));
         assertEquals(
                 "CN=Lower",
-                Chain.missing(identity(alone, PemText.write(alone.holder()), pem(List.of(root.certificate()))), NOW));
+                CertificateChain.missingIssuer(
+                        identity(alone, PemText.write(alone.holder()), pem(List.of(root.certificate()))), NOW));
     }
 
     @Test
-    void aChainThatEndsAtAnUnknownIssuerIsDoubtful() throws Exception {
-        Authority root = Authority.root("Root");
-        Authority upper = root.below("Upper");
-        Authority lower = upper.below("Lower");
-        Issued issued = lower.issue(new Wish("CN=a", "example.com"));
+    void warnsAboutAChainWithAnUnknownIssuer() throws Exception {
+        TestCa root = TestCa.root("Root");
+        TestCa upper = root.intermediate("Upper");
+        TestCa lower = upper.intermediate("Lower");
+        Issued issued = lower.issue(new CertificateSpec("CN=a", "example.com"));
         List<X509Certificate> half = List.of(issued.certificate(), lower.certificate());
         ServerIdentity identity = identity(issued, pem(half), null);
-        assertEquals(List.of(), Objections.to(identity, "example.com", NOW), "a company's root may be called Upper");
+        assertEquals(
+                List.of(),
+                CertificateChecks.problems(identity, "example.com", NOW),
+                "a company's root may be called Upper");
         assertEquals(
                 "the chain of a.crt ends at CN=Upper, which is not known here; unless clients trust it as a root, add its"
                         + " certificate to the file",
-                Objections.doubt(identity, NOW));
-        assertNull(Objections.doubt(
+                CertificateChecks.chainWarning(identity, NOW));
+        assertNull(CertificateChecks.chainWarning(
                 identity(issued, pem(half), pem(List.of(upper.certificate(), root.certificate()))), NOW));
     }
 
-    private static void assertObjects(String words, Authority issuer, Wish wish) throws Exception {
+    private static void assertObjects(String words, TestCa issuer, CertificateSpec wish) throws Exception {
         ServerIdentity identity = identity(issuer.issue(wish), null, pem(List.of(issuer.certificate())));
-        List<String> found = Objections.to(identity, "example.com", NOW);
+        List<String> found = CertificateChecks.problems(identity, "example.com", NOW);
         assertEquals(1, found.size(), found.toString());
         assertEquals(
                 words,
@@ -143,9 +157,9 @@ final class IdentityFilesTest {
     }
 
     @Test
-    void onlyHostsAreHosts() throws Exception {
-        Issued issued = Authority.root("Root")
-                .issue(new Wish("CN=a", "example.com")
+    void ignoresAlternativeNamesThatAreNotHosts() throws Exception {
+        Issued issued = TestCa.root("Root")
+                .issue(new CertificateSpec("CN=a", "example.com")
                         .and(new GeneralName(GeneralName.rfc822Name, "a@example.com"))
                         .and(new GeneralName(GeneralName.iPAddress, "10.0.0.1"))
                         .and(new GeneralName(GeneralName.uniformResourceIdentifier, "https://example.com"))
@@ -168,19 +182,19 @@ final class IdentityFilesTest {
     }
 
     @Test
-    void aRenewalThatClientsWouldRefuseDoesNotReplaceOneThatTheyTake() throws Exception {
-        Authority root = Authority.root("Root");
+    void rejectedRenewalDoesNotReplaceAnAcceptedCertificate() throws Exception {
+        TestCa root = TestCa.root("Root");
         byte[] bundle = pem(List.of(root.certificate()));
-        ServerIdentity good = identity(root.issue(new Wish("CN=a", "example.com")), null, bundle);
-        ServerIdentity better = identity(root.issue(new Wish("CN=a", "example.com")), null, bundle);
+        ServerIdentity good = identity(root.issue(new CertificateSpec("CN=a", "example.com")), null, bundle);
+        ServerIdentity better = identity(root.issue(new CertificateSpec("CN=a", "example.com")), null, bundle);
         ServerIdentity ended = identity(
-                root.issue(new Wish("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1))),
+                root.issue(new CertificateSpec("CN=a", "example.com").valid(Duration.ofDays(9), Duration.ofDays(-1))),
                 null,
                 bundle);
-        Preflight preflight = new Preflight(ServerTls.Provider.AUTO, null);
-        preflight.renewal(good, better, "example.com", NOW);
-        assertThrows(PkiException.class, () -> preflight.renewal(good, ended, "example.com", NOW));
-        preflight.renewal(ended, good, "example.com", NOW);
+        CertificateValidator preflight = new CertificateValidator(ServerTls.Provider.AUTO, null);
+        preflight.checkRenewal(good, better, "example.com", NOW);
+        assertThrows(PkiException.class, () -> preflight.checkRenewal(good, ended, "example.com", NOW));
+        preflight.checkRenewal(ended, good, "example.com", NOW);
     }
 
     private static ServerIdentity identity(

@@ -27,20 +27,20 @@ import org.trestle.net.ServerIdentity;
 
 /** Tests the same keys and certificates in the file formats that operators have. */
 final class PkiFileTest {
-    private final Authority root = root();
-    private final Authority.Issued issued = issued();
+    private final TestCa root = root();
+    private final TestCa.Issued issued = issued();
 
-    private static Authority root() {
+    private static TestCa root() {
         try {
-            return Authority.root("Root");
+            return TestCa.root("Root");
         } catch (Exception impossible) {
             throw new IllegalStateException(impossible);
         }
     }
 
-    private Authority.Issued issued() {
+    private TestCa.Issued issued() {
         try {
-            return root.issue(new Authority.Wish("CN=example.com", "example.com"));
+            return root.issue(new TestCa.CertificateSpec("CN=example.com", "example.com"));
         } catch (Exception impossible) {
             throw new IllegalStateException(impossible);
         }
@@ -106,7 +106,7 @@ final class PkiFileTest {
 
     @Test
     void keysAreReadInEveryForm() throws Exception {
-        KeyPair rsa = Authority.key("RSA");
+        KeyPair rsa = TestCa.key("RSA");
         PrivateKeyInfo one = PrivateKeyInfo.getInstance(rsa.getPrivate().getEncoded());
         PrivateKeyInfo other =
                 PrivateKeyInfo.getInstance(issued.key().getPrivate().getEncoded());
@@ -130,7 +130,7 @@ final class PkiFileTest {
                         pem("EC PRIVATE KEY", sec1)));
         files.put("behind its certificate", join(PemText.write(issued.holder()), issued.keyPem()));
         for (Map.Entry<String, byte[]> file : files.entrySet()) {
-            assertTrue(KeyKind.fits(key(file), issued.holder().getSubjectPublicKeyInfo()), file.getKey());
+            assertTrue(KeyAlgorithm.matches(key(file), issued.holder().getSubjectPublicKeyInfo()), file.getKey());
             ServerIdentity identity = IdentityFiles.read(
                     new PkiFile("a.key", file.getValue()),
                     new PkiFile("a.crt", PemText.write(issued.holder())),
@@ -145,9 +145,9 @@ final class PkiFileTest {
     }
 
     @Test
-    void whatIsSomethingElseIsSaidToBeThat() throws Exception {
-        byte[] request =
-                PemText.write(Certificates.request(Subject.parse(List.of("CN:example.com")), new SecureRandom())
+    void errorDescribesTheActualContent() throws Exception {
+        byte[] request = PemText.write(
+                Certificates.request(CertificateSubject.parse(List.of("CN:example.com")), new SecureRandom())
                         .request());
         assertSays(
                 "a.crt holds no certificate, but a certificate signing request: submit it to a certificate authority to obtain the certificate",
@@ -172,7 +172,7 @@ final class PkiFileTest {
 
     /** A corrupted file is either parsed or refused with a message. */
     @Test
-    void damagedFilesAreRefusedInWords() throws Exception {
+    void damagedFilesAreRefusedWithAMessage() throws Exception {
         Random random = new Random(20);
         List<byte[]> files = new ArrayList<>(List.of(
                 PemText.write(both().toArray()),

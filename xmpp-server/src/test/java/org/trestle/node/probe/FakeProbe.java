@@ -15,18 +15,18 @@ public final class FakeProbe {
                 parts,
                 (jid, domain, host, address, port) -> List.of(
                         certified.test(host)
-                                ? Step.done(
+                                ? ProbeStep.done(
                                         "stream",
                                         host + " (" + address.getHostAddress() + " port " + port + ") greets " + jid)
-                                : Step.failed(
-                                        Step.CERTIFICATE,
+                                : ProbeStep.failed(
+                                        ProbeStep.CERTIFICATE,
                                         "the certificate of " + host + " is for " + domain + ", not for " + host)),
                 () -> 0);
     }
 
     /** @param shut the ports that take no connection, with what is in the way */
-    public static Doors doors(Doors.Parts parts, Map<Integer, String> shut) {
-        return new Doors(
+    public static PortProbe doors(PortProbe.Parts parts, Map<Integer, String> shut) {
+        return new PortProbe(
                 parts,
                 places -> places.stream()
                         .filter(place -> shut.containsKey(place.getPort()))

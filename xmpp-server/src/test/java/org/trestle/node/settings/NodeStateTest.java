@@ -54,7 +54,7 @@ final class NodeStateTest {
 
     @Test
     void readsWhatWasSetForTheResolver() throws IOException {
-        DnsState dns = DnsState.OF_THE_MACHINE
+        DnsState dns = DnsState.SYSTEM_DEFAULT
                 .with(new DnsState.Zone(".", "10.0.0.53"))
                 .with("a.example.com. 300 IN TXT \"b c\"");
         NodeState.NEW.withDns(dns).write(data);
@@ -62,7 +62,7 @@ final class NodeStateTest {
     }
 
     @Test
-    void saysWhichFileIsDamaged() throws IOException {
+    void namesTheCorruptFile() throws IOException {
         Files.writeString(data.resolve("node.state"), "enabled = maybe");
         IOException damaged = assertThrows(IOException.class, () -> NodeState.read(data));
         assertTrue(damaged.getMessage().startsWith(data.resolve("node.state") + " is corrupt"), damaged.getMessage());

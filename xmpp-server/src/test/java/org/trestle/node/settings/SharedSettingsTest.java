@@ -65,7 +65,7 @@ final class SharedSettingsTest {
     }
 
     @Test
-    void tellsOfWhatIsThereAndOfChangesUntilClosed() {
+    void notifiesImmediatelyAndOnChangesUntilClosed() {
         AtomicInteger changes = new AtomicInteger();
         Subscription watch = settings.watch(changes::incrementAndGet);
         assertEquals(1, changes.get(), "something may have come while a node started");

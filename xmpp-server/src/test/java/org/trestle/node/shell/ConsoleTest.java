@@ -198,7 +198,7 @@ final class ConsoleTest {
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
             assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "it waits for ever");
             for (int asked = 0; asked < 2; asked++) { // more than may wait to be taken
-                assertFalse(Pulse.isFelt(directory));
+                assertFalse(ResponsivenessProbe.responds(directory));
             }
             try (SocketChannel typed = frozen.accept()) {
                 assertEquals(-1, typed.read(ByteBuffer.allocate(1)), "no command waits for the node to go on");

@@ -1,13 +1,13 @@
 package org.trestle.node.syslog;
 
 import java.time.Instant;
-import org.trestle.node.settings.NodeChanges;
+import org.trestle.node.settings.NodeStateManager;
 
 /** Provides a log with three lines. */
 public final class FakeLog {
     private FakeLog() {}
 
-    public static SyslogCommands of(NodeChanges changes) {
+    public static SyslogCommands of(NodeStateManager changes) {
         Syslog syslog = new Syslog("xmpp1");
         Instant at = Instant.parse("2026-11-21T15:30:00Z");
         syslog.add(new LogLine(at, "info", "Readiness", "READY node=xmpp1"));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.alarms.Alarm;
-import org.trestle.node.pki.SelfSigned;
+import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 import org.trestle.node.settings.SyslogState.Transport;
@@ -48,7 +48,7 @@ final class SyslogTest {
 
     private void send(Transport transport, int port, @Nullable String trust) {
         Server server = new Server("127.0.0.1", port, transport, trust);
-        syslog.send(SyslogState.NONE.with(server).withEnabled(true));
+        syslog.configure(SyslogState.NONE.with(server).withEnabled(true));
     }
 
     private void say(String message) {
@@ -86,9 +86,9 @@ final class SyslogTest {
     }
 
     @Test
-    void overTlsOnlyAServerThatIsKnown() throws Exception {
-        ServerIdentity identity =
-                new SelfSigned(directory, new SecureRandom()).identity(List.of("127.0.0.1"), Instant.now());
+    void tlsRequiresTrustedServer() throws Exception {
+        ServerIdentity identity = new SelfSignedIdentityStore(directory, new SecureRandom())
+                .identity(List.of("127.0.0.1"), Instant.now());
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry(
@@ -125,19 +125,19 @@ final class SyslogTest {
     }
 
     @Test
-    void aDeadServerIsAnAlarmAndNobodyWaitsForIt() throws Exception {
+    void unreachableServerRaisesAlarmWithoutBlocking() throws Exception {
         int port;
         try (SyslogServer server = SyslogServer.on(0)) {
             port = server.port();
         }
         send(Transport.TCP, port, null);
-        for (int i = 0; i < Carrier.WAITING + 500; i++) {
+        for (int i = 0; i < SyslogSender.MAX_QUEUED_LINES + 500; i++) {
             say("line " + i);
         }
         Alarm alarm = awaitAlarms(1).get(0);
         assertEquals("127.0.0.1:" + port + " tcp", alarm.about());
-        assertTrue(alarm.words().contains("Connection refused"), alarm.words());
-        assertTrue(syslog.carriers().get(0).lost() >= 499);
+        assertTrue(alarm.description().contains("Connection refused"), alarm.description());
+        assertTrue(syslog.senders().get(0).lost() >= 499);
         try (SyslogServer server = SyslogServer.on(port)) {
             assertTrue(next(server).endsWith("line 0"));
             assertTrue(next(server).endsWith("line 1"));

@@ -26,18 +26,18 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Ending;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Questions;
+import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.Witness;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.cluster.time.Timers;
@@ -57,23 +57,24 @@ final class ClusterRelaysTest {
     private final TurnTables tables = new TurnTables(rows, new SecureRandom());
     private final Set<NodeId> down = new HashSet<>();
     private boolean serving = true;
-    private @Nullable Witness witness;
+    private @Nullable ClusterListener witness;
     private @Nullable Consumer<Boolean> toldOfServing;
-    private final ClusterRelays relays = new ClusterRelays(new Three(), tables, new Still(), new SimpleMeterRegistry());
-    private final List<String> told = new ArrayList<>();
+    private final ClusterRelays relays =
+            new ClusterRelays(new ThreeNodeCluster(), tables, new FrozenTimers(), new SimpleMeterRegistry());
+    private final List<String> notifications = new ArrayList<>();
 
     @BeforeEach
     void announce() {
-        relays.onChange(() -> told.add("changed"));
+        relays.onChange(() -> notifications.add("changed"));
         announce(SECOND, true, 40);
         announce(THIRD, true, 5);
         relays.refresh();
-        told.clear();
+        notifications.clear();
     }
 
-    private void announce(NodeId node, boolean taking, int load) {
+    private void announce(NodeId node, boolean accepting, int load) {
         int number = node.value().charAt(0) - '0';
-        done(tables.announce(TestRelays.relay(node, "10.61.7." + number, 3478, 5349, taking, load)));
+        done(tables.announce(TestRelays.relay(node, "10.61.7." + number, 3478, 5349, accepting, load)));
     }
 
     private static void done(java.util.concurrent.CompletionStage<?> stage) {
@@ -96,7 +97,7 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void theLeastLoadedComeFirstWithAllTheirWays() {
+    void leastLoadedRelayComesFirstWithAllTransports() {
         assertEquals(List.of("10.61.7.3", "10.61.7.2"), hosts());
         assertEquals(
                 List.of(
@@ -108,20 +109,20 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void aRelayWhoseNodeIsDownIsNotToldAndItsClientsHearOfIt() {
+    void relayOfADownNodeIsWithdrawnAndClientsAreNotified() {
         down.add(THIRD);
         relays.refresh();
         assertEquals(List.of("10.61.7.2"), hosts());
         assertEquals(List.of("10.61.7.2"), relays.otherNodes());
-        assertEquals(List.of("changed"), told);
+        assertEquals(List.of("changed"), notifications);
         down.clear();
         relays.refresh();
         assertEquals(2, hosts().size());
-        assertEquals(2, told.size());
+        assertEquals(2, notifications.size());
     }
 
     @Test
-    void aRelayThatIsDrainedIsNotTold() {
+    void drainingRelayIsNotOffered() {
         announce(THIRD, false, 5);
         relays.refresh();
         assertEquals(List.of("10.61.7.2"), hosts());
@@ -133,7 +134,7 @@ final class ClusterRelaysTest {
         announce(SECOND, true, 0);
         relays.refresh();
         assertEquals(List.of("10.61.7.2", "10.61.7.3"), hosts());
-        assertEquals(List.of(), told);
+        assertEquals(List.of(), notifications);
     }
 
     @Test
@@ -162,8 +163,8 @@ final class ClusterRelaysTest {
 
     /** Browsers do not accept a certificate for an IP address. Transports without a certificate use the address. */
     @Test
-    void clientsOverTlsAreToldTheNameOfEachRelay() {
-        done(tables.announce(new RelayAddress(
+    void tlsServicesUseTheRelayName() {
+        done(tables.announce(new RelayAnnouncement(
                 THIRD, "10.61.7.3", 3478, 5349, 443, true, TestRelays.PORTS, "", "turn3.example.com", 5)));
         relays.refresh();
         assertEquals(
@@ -179,7 +180,7 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void whoComesByTheSharedPortIsSentToTheSharedPort() {
+    void sharedPortClientIsRedirectedToASharedPort() {
         done(tables.announce(TestRelays.relay(THIRD, "10.61.7.3", 3478, 5349, 443, true, 5)));
         relays.begin(() -> TestRelays.relay(SELF, "10.61.7.1", 3478, 5349, 443, true, 0));
         assertEquals("10.61.7.3:443", String.valueOf(relays.alternateFor(client(Transport.TLS, 443))));
@@ -192,10 +193,10 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void theNameOfAnAlternatesCertificateIsKnownIfItsNodeTells() {
+    void alternateCertificateNameComesFromItsAnnouncement() {
         PortRange ports = new PortRange(24000, 29999);
         done(tables.announce(
-                new RelayAddress(THIRD, "10.61.7.3", 3478, 5349, 0, true, ports, "turn3.example.com", "", 5)));
+                new RelayAnnouncement(THIRD, "10.61.7.3", 3478, 5349, 0, true, ports, "turn3.example.com", "", 5)));
         relays.refresh();
         TransportAddress third = Objects.requireNonNull(relays.alternateFor(client(Transport.TLS)));
         assertEquals("10.61.7.3:5349", String.valueOf(third));
@@ -219,9 +220,9 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void relayedPortsAreThoseThatEachNodeTells() {
-        done(tables.announce(
-                new RelayAddress(THIRD, "10.61.7.3", 3478, 5349, 0, true, new PortRange(40000, 40999), "", "", 5)));
+    void relayedPortsComeFromEachAnnouncement() {
+        done(tables.announce(new RelayAnnouncement(
+                THIRD, "10.61.7.3", 3478, 5349, 0, true, new PortRange(40000, 40999), "", "", 5)));
         relays.refresh();
         assertEquals(
                 Set.of(
@@ -235,8 +236,8 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void thisNodesRelayIsAsItIsAndTheOthersReadThatWhenAChangeIsDone() {
-        AtomicReference<RelayAddress> own =
+    void localChangeAppliesAtOnceAndIsAnnounced() {
+        AtomicReference<RelayAnnouncement> own =
                 new AtomicReference<>(TestRelays.relay(SELF, "10.61.7.1", 3478, 5349, true, 0));
         relays.begin(own::get);
         assertEquals("10.61.7.1", hosts().get(0));
@@ -255,23 +256,23 @@ final class ClusterRelaysTest {
         assertEquals(2, written().size());
     }
 
-    private List<RelayAddress> written() {
+    private List<RelayAnnouncement> written() {
         return tables.relays();
     }
 
     @Test
-    void loadIsThatOfWhateverIsScarcer() {
+    void loadIsTheHigherUtilization() {
         assertEquals(25, NodeRelay.load(25, 100, 0, 1000));
         assertEquals(100, NodeRelay.load(10, 100_000, 10, 10));
         assertEquals(0, NodeRelay.load(0, 0, 0, 0));
     }
 
     @Test
-    void aDrainSendsClientsToALivingRelayAndIsOverWhenNothingIsLeft() {
+    void drainRedirectsClientsAndCompletesWhenEmpty() {
         SimTimers time = new SimTimers();
         AtomicInteger left = new AtomicInteger(2);
         AtomicInteger over = new AtomicInteger();
-        Drain drain = new Drain(time, relays, over::incrementAndGet);
+        RelayDrainer drain = new RelayDrainer(time, relays, over::incrementAndGet);
         assertFalse(drain.isDraining());
         drain.begin(left::get, Duration.ofMinutes(10));
         assertTrue(drain.isDraining());
@@ -294,10 +295,10 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void aDrainIsOverAtItsDeadlineHoweverManyRemain() {
+    void drainCompletesAtItsDeadline() {
         SimTimers time = new SimTimers();
         AtomicInteger over = new AtomicInteger();
-        Drain drain = new Drain(time, relays, over::incrementAndGet);
+        RelayDrainer drain = new RelayDrainer(time, relays, over::incrementAndGet);
         drain.begin(() -> 7, Duration.ofSeconds(60));
         time.advance(Duration.ofSeconds(59));
         assertEquals(0, over.get());
@@ -306,10 +307,10 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void aDrainThatIsEndedIsNeverOver() {
+    void cancelledDrainNeverCompletes() {
         SimTimers time = new SimTimers();
         AtomicInteger over = new AtomicInteger();
-        Drain drain = new Drain(time, relays, over::incrementAndGet);
+        RelayDrainer drain = new RelayDrainer(time, relays, over::incrementAndGet);
         drain.begin(() -> 7, Duration.ofSeconds(60));
         drain.end();
         assertFalse(drain.isDraining());
@@ -319,29 +320,29 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void aRetiredKeyIsToldAndNewLoginsAreOfTheNewest() {
+    void retiringAKeyNotifiesClientsAndNewCredentialsUseTheNewestKey() {
         assertNull(relays.login("alice@example.com"));
         done(tables.ensureKey(Instant.EPOCH));
         done(tables.rotate(null, Instant.EPOCH));
         relays.refresh();
-        assertEquals(List.of(), told);
+        assertEquals(List.of(), notifications);
         done(tables.retire(1, Instant.EPOCH));
         relays.refresh();
-        assertEquals(List.of("changed"), told);
+        assertEquals(List.of("changed"), notifications);
         var login = relays.login("alice@example.com");
         assertNotNull(login);
         assertEquals("43200:alice@example.com", login.username());
     }
 
     @Test
-    void aNodeThatIsLostAndARelayThatTakesNobodyAreToldSoon() {
+    void lostNodeAndDrainingRelayAreWithdrawnPromptly() {
         SimTimers time = new SimTimers();
-        ClusterRelays looking = new ClusterRelays(new Three(), tables, time, new SimpleMeterRegistry());
+        ClusterRelays looking = new ClusterRelays(new ThreeNodeCluster(), tables, time, new SimpleMeterRegistry());
         looking.begin(() -> null);
         assertEquals(Set.of("10.61.7.2", "10.61.7.3"), hosts(looking));
         down.add(SECOND);
         assertNotNull(witness);
-        witness.ended(SECOND, "second", 1, Ending.KILLED, Duration.ZERO);
+        witness.nodeDown(SECOND, "second", 1, NodeDownReason.KILLED, Duration.ZERO);
         time.advance(Duration.ofMillis(150));
         assertEquals(Set.of("10.61.7.3"), hosts(looking));
         announce(THIRD, false, 5);
@@ -355,7 +356,7 @@ final class ClusterRelaysTest {
     void aFirstNodeHasAKeyAtOnce() {
         SimTimers time = new SimTimers();
         serving = false;
-        ClusterRelays first = new ClusterRelays(new Three(), tables, time, new SimpleMeterRegistry());
+        ClusterRelays first = new ClusterRelays(new ThreeNodeCluster(), tables, time, new SimpleMeterRegistry());
         first.begin(() -> TestRelays.relay(SELF, "10.61.7.1", 3478, 5349, true, 0));
         assertNull(first.login("alice@example.com"));
         serving = true;
@@ -372,7 +373,7 @@ final class ClusterRelaysTest {
     }
 
     /** Timers whose clock never advances and whose tasks never run. */
-    private static final class Still implements Timers {
+    private static final class FrozenTimers implements Timers {
         @Override
         public long nanos() {
             return 0;
@@ -389,10 +390,10 @@ final class ClusterRelaysTest {
         }
     }
 
-    private final class Three implements Cluster {
+    private final class ThreeNodeCluster implements Cluster {
         @Override
-        public Subscription observe(Witness told) {
-            witness = told;
+        public Subscription observe(ClusterListener notifications) {
+            witness = notifications;
             return () -> {};
         }
 
@@ -417,7 +418,7 @@ final class ClusterRelaysTest {
         }
 
         @Override
-        public Questions questions() {
+        public NodeRpc rpc() {
             throw new UnsupportedOperationException();
         }
 

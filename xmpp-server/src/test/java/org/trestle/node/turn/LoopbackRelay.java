@@ -13,11 +13,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.trestle.net.ServerKeys;
 import org.trestle.node.config.ConfigFile;
-import org.trestle.node.pki.SelfSigned;
+import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.TurnState;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.AlternateServers;
 
 /** A relay on a free port of this machine with one user, {@code bench} with the password {@code secret}. */
 public final class LoopbackRelay implements AutoCloseable {
@@ -34,18 +34,18 @@ public final class LoopbackRelay implements AutoCloseable {
                               relay-ports = "31000-31999"
                             }
                             """.formatted(freePort()))));
-        ServerKeys keys = new ServerKeys(
-                new SelfSigned(directory, new SecureRandom()).identity(List.of("127.0.0.1"), Instant.now()));
-        CredentialBook book = CredentialBook.of(config.users());
+        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+                .identity(List.of("127.0.0.1"), Instant.now()));
+        CredentialSnapshot book = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         relay = NodeRelay.start(
-                        RelayAddresses.plan(
+                        RelayAddressPlanner.plan(
                                 config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
-                        new NodeRelay.Parts(
+                        new NodeRelay.Dependencies(
                                 "trestle",
                                 () -> book,
-                                Alternates.NONE,
-                                new RelayJournal(System::currentTimeMillis),
+                                AlternateServers.NONE,
+                                new RelayEventLogger(System::currentTimeMillis),
                                 keys,
                                 Set.of(5222),
                                 List::of))

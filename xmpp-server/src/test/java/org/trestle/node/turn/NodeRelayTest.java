@@ -23,21 +23,21 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerKeys;
 import org.trestle.node.config.ConfigFile;
-import org.trestle.node.pki.SelfSigned;
+import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
-import org.trestle.turn.probe.ProbeTarget.Way;
-import org.trestle.turn.probe.ProbeVerdict;
-import org.trestle.turn.probe.ProbeVerdict.Outcome;
+import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.probe.RelayProbe;
-import org.trestle.turn.relay.Alternates;
-import org.trestle.turn.relay.Refusal;
+import org.trestle.turn.probe.RelayProbeResult;
+import org.trestle.turn.probe.RelayProbeResult.Outcome;
+import org.trestle.turn.relay.AlternateServers;
 import org.trestle.turn.relay.RelayCounters.Count;
+import org.trestle.turn.relay.RelayRefusal;
 
 /** Tests a relay as a node runs it, and the results of probing it. */
 @EnabledOnOs(OS.LINUX)
@@ -47,14 +47,14 @@ final class NodeRelayTest {
     /**
      * Requests wait five seconds before the first retransmission, so that a slow host is not mistaken for packet loss.
      */
-    private static final int PATIENCE = 20;
+    private static final int TIMEOUT_FACTOR = 20;
 
     private static final ProbeLogin LOGIN = new ProbeLogin("bench", "secret");
 
     @TempDir
     Path directory;
 
-    private final RelayJournal journal = new RelayJournal(System::currentTimeMillis);
+    private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
     private NodeRelay relay;
 
     @BeforeEach
@@ -71,15 +71,15 @@ final class NodeRelayTest {
                               quotas.allocations-per-address = 3
                             }
                             """.formatted(freePort()))));
-        ServerKeys keys = new ServerKeys(
-                new SelfSigned(directory, new SecureRandom()).identity(List.of("127.0.0.1"), Instant.now()));
-        CredentialBook book = CredentialBook.of(config.users());
+        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+                .identity(List.of("127.0.0.1"), Instant.now()));
+        CredentialSnapshot book = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         relay = NodeRelay.start(
-                        RelayAddresses.plan(
+                        RelayAddressPlanner.plan(
                                 config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
-                        new NodeRelay.Parts(
-                                "trestle", () -> book, Alternates.NONE, journal, keys, Set.of(5222), List::of))
+                        new NodeRelay.Dependencies(
+                                "trestle", () -> book, AlternateServers.NONE, journal, keys, Set.of(5222), List::of))
                 .toCompletableFuture()
                 .get(SECONDS, TimeUnit.SECONDS);
     }
@@ -90,12 +90,12 @@ final class NodeRelayTest {
     }
 
     @Test
-    void aPublicAddressStandsForOneOfItsFamily() {
+    void publicAddressNeedsARelayAddressOfItsFamily() {
         RelayPlan plan = relay.plan();
         TurnState outside = TurnState.AS_CONFIGURED.withPublicAddress("2001:db8::9");
         String refusal = String.valueOf(assertThrows(
                         ConsoleException.class,
-                        () -> RelayAddresses.plan(
+                        () -> RelayAddressPlanner.plan(
                                 plan.config(), outside, "0.0.0.0", "127.0.0.1", words -> plan.listen()))
                 .getMessage());
         assertTrue(refusal.startsWith("the relay has no IPv6 address that 2001:db8::9 could map to"), refusal);
@@ -114,20 +114,20 @@ final class NodeRelayTest {
         }
     }
 
-    private ProbeTarget target(Way way) {
+    private ProbeTarget target(Protocol transport) {
         return new ProbeTarget(
-                "node1", new InetSocketAddress("127.0.0.1", relay.plan().port()), way);
+                "node1", new InetSocketAddress("127.0.0.1", relay.plan().port()), transport);
     }
 
-    private ProbeVerdict probe(ProbeLogin login, Way way) {
-        return new RelayProbe(login, new SecureRandom(), PATIENCE).run(target(way), target(way));
+    private RelayProbeResult probe(ProbeLogin login, Protocol transport) {
+        return new RelayProbe(login, new SecureRandom(), TIMEOUT_FACTOR).run(target(transport), target(transport));
     }
 
     @Test
     void relaysOverEachTransportOnOnePort() throws Exception {
-        for (Way way : List.of(Way.TCP, Way.TLS)) {
-            ProbeVerdict verdict = probe(LOGIN, way);
-            assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.words());
+        for (Protocol transport : List.of(Protocol.TCP, Protocol.TLS)) {
+            RelayProbeResult verdict = probe(LOGIN, transport);
+            assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());
         }
         RelayUsage usage = relay.usage().toCompletableFuture().get(SECONDS, TimeUnit.SECONDS);
         assertTrue(usage.count(Count.PACKETS_TO_PEER) >= 4, usage::toString);
@@ -137,8 +137,8 @@ final class NodeRelayTest {
 
     @Test
     void relaysOverUdp() {
-        ProbeVerdict verdict = probe(LOGIN, Way.UDP);
-        assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.words());
+        RelayProbeResult verdict = probe(LOGIN, Protocol.UDP);
+        assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());
     }
 
     private int move(RelayPlan next) throws Exception {
@@ -147,58 +147,59 @@ final class NodeRelayTest {
 
     private RelayPlan planned(TurnState state) throws Exception {
         RelayPlan plan = relay.plan();
-        return RelayAddresses.plan(plan.config(), state, "0.0.0.0", "127.0.0.1", words -> plan.listen());
+        return RelayAddressPlanner.plan(plan.config(), state, "0.0.0.0", "127.0.0.1", words -> plan.listen());
     }
 
     /** An operator may specify the relay's current addresses in a different way. */
     @Test
-    void otherWordsForTheSameAreNoMove() throws Exception {
+    void equivalentSettingsDoNotMoveTheRelay() throws Exception {
         TurnState configured = TurnState.AS_CONFIGURED;
         for (TurnState same : List.of(
                 configured.withPublicAddress(""), configured.withTlsPort(0), configured.withListen(List.of("lo")))) {
-            assertTrue(planned(same).isAt(relay.plan()), same::toString);
+            assertTrue(planned(same).hasSameAddresses(relay.plan()), same::toString);
         }
         assertEquals(0, move(planned(configured.withListen(List.of("lo")))));
-        assertEquals(List.of("lo"), relay.plan().words());
+        assertEquals(List.of("lo"), relay.plan().listenSpecs());
     }
 
     @Test
     void aRelayThatRunsGetsAnotherPortForTls() throws Exception {
         int port = freePort();
         assertEquals(0, move(planned(TurnState.AS_CONFIGURED.withTlsPort(port))));
-        ProbeTarget secured = new ProbeTarget("node1", new InetSocketAddress("127.0.0.1", port), Way.TLS);
-        ProbeVerdict verdict = new RelayProbe(LOGIN, new SecureRandom(), PATIENCE).run(secured, secured);
-        assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.words());
+        ProbeTarget secured = new ProbeTarget("node1", new InetSocketAddress("127.0.0.1", port), Protocol.TLS);
+        RelayProbeResult verdict = new RelayProbe(LOGIN, new SecureRandom(), TIMEOUT_FACTOR).run(secured, secured);
+        assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());
         assertEquals(port, relay.plan().tlsPort());
     }
 
     @Test
     void aRefusalHasItsCodeOnTheWireAndItsCauseInTheJournal() {
-        ProbeVerdict wrong = probe(new ProbeLogin("bench", "another"), Way.TCP);
-        assertEquals(Outcome.REFUSED, wrong.outcome(), wrong.words());
+        RelayProbeResult wrong = probe(new ProbeLogin("bench", "another"), Protocol.TCP);
+        assertEquals(Outcome.REFUSED, wrong.outcome(), wrong.message());
         assertEquals(401, wrong.code());
-        assertEquals(Refusal.WRONG_PASSWORD, journal.refusals().get(0).cause());
-        ProbeVerdict unknown = probe(new ProbeLogin("nobody", "secret"), Way.TCP);
+        assertEquals(RelayRefusal.WRONG_PASSWORD, journal.refusals().get(0).cause());
+        RelayProbeResult unknown = probe(new ProbeLogin("nobody", "secret"), Protocol.TCP);
         assertEquals(401, unknown.code());
-        assertTrue(journal.refusals().stream().anyMatch(line -> line.cause() == Refusal.UNKNOWN_USER));
+        assertTrue(journal.refusals().stream().anyMatch(line -> line.cause() == RelayRefusal.UNKNOWN_USER));
     }
 
     /** Simulates a firewall that drops only the peers' replies. */
     @Test
-    void aReplyThatIsLostIsToldFromAPacketThatNeverArrives() throws Exception {
-        try (DeafWay deaf = new DeafWay(target(Way.UDP).address())) {
-            ProbeTarget behind = new ProbeTarget("node1", deaf.address(), Way.UDP);
-            ProbeVerdict verdict = new RelayProbe(LOGIN, new SecureRandom(), 4).run(behind, target(Way.TCP));
-            assertEquals(Outcome.REPLY_LOST, verdict.outcome(), verdict.words());
-            assertTrue(verdict.words().startsWith("reply lost: packets go from "), verdict.words());
+    void lostReplyIsDistinguishedFromALostPacket() throws Exception {
+        try (DataDroppingProxy deaf = new DataDroppingProxy(target(Protocol.UDP).address())) {
+            ProbeTarget behind = new ProbeTarget("node1", deaf.address(), Protocol.UDP);
+            RelayProbeResult verdict = new RelayProbe(LOGIN, new SecureRandom(), 4).run(behind, target(Protocol.TCP));
+            assertEquals(Outcome.REPLY_LOST, verdict.outcome(), verdict.message());
+            assertTrue(verdict.message().startsWith("reply lost: packets go from "), verdict.message());
         }
     }
 
     @Test
     void nothingAnswersAtAClosedPort() throws Exception {
-        ProbeTarget closed = new ProbeTarget("node9", new InetSocketAddress("127.0.0.1", freePort()), Way.TCP);
-        ProbeVerdict verdict = new RelayProbe(LOGIN, new SecureRandom(), PATIENCE).run(closed, target(Way.TCP));
-        assertEquals(Outcome.NOTHING_ARRIVED, verdict.outcome(), verdict.words());
-        assertTrue(verdict.words().contains("node9"), verdict.words());
+        ProbeTarget closed = new ProbeTarget("node9", new InetSocketAddress("127.0.0.1", freePort()), Protocol.TCP);
+        RelayProbeResult verdict =
+                new RelayProbe(LOGIN, new SecureRandom(), TIMEOUT_FACTOR).run(closed, target(Protocol.TCP));
+        assertEquals(Outcome.NOTHING_ARRIVED, verdict.outcome(), verdict.message());
+        assertTrue(verdict.message().contains("node9"), verdict.message());
     }
 }

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerKeys;
 import org.trestle.node.config.ConfigFile;
-import org.trestle.node.pki.SelfSigned;
+import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.TurnState;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.journal.RelayJournal;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.NetCounters;
-import org.trestle.turn.relay.Alternates;
+import org.trestle.turn.relay.AlternateServers;
 
 /** Tests the effect of {@code trestle.turn.proxies} and {@code trestle.turn.limits} on client connections. */
 @EnabledOnOs(OS.LINUX)
@@ -65,16 +65,16 @@ final class RelayClientsTest {
                                   limits.connections-per-address = 2
                                 }
                                 """.formatted(free))));
-        ServerKeys keys = new ServerKeys(
-                new SelfSigned(directory, new SecureRandom()).identity(List.of("127.0.0.1"), Instant.now()));
+        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+                .identity(List.of("127.0.0.1"), Instant.now()));
         relay = NodeRelay.start(
-                        RelayAddresses.plan(
+                        RelayAddressPlanner.plan(
                                 config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
-                        new NodeRelay.Parts(
+                        new NodeRelay.Dependencies(
                                 "trestle",
-                                () -> CredentialBook.of(config.users()),
-                                Alternates.NONE,
-                                new RelayJournal(System::currentTimeMillis),
+                                () -> CredentialSnapshot.of(config.users()),
+                                AlternateServers.NONE,
+                                new RelayEventLogger(System::currentTimeMillis),
                                 keys,
                                 Set.of(),
                                 List::of))
@@ -88,7 +88,7 @@ final class RelayClientsTest {
     }
 
     @Test
-    void aLoadBalancerTellsTheClientsAddress() throws Exception {
+    void proxyHeaderProvidesTheClientAddress() throws Exception {
         try (Socket client = connect(PROXY_HEADER)) {
             assertEquals("192.0.2.1:3333", mappedAddress(client));
         }

@@ -51,15 +51,15 @@ final class TurnRowsTest {
     @Test
     void relays() {
         NodeId node = new NodeId("1f00000000000001");
-        RelayAddress relay =
-                new RelayAddress(node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12);
+        RelayAnnouncement relay =
+                new RelayAnnouncement(node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12);
         String bytes = "0100016800000d96000014e5010000000c000001bb00009c400000a027000163000174";
         assertEquals(bytes, hex(TurnRows.encode(relay)));
         assertEquals(relay, TurnRows.relay(row(node.value(), bytes)));
     }
 
     @Test
-    void whatIsNewerOrDamagedIsLeftOut() {
+    void newerOrDamagedRowsAreSkipped() {
         for (String unreadable : new String[] {"", "01", "0100", "010005", "02000161"}) {
             assertNull(TurnRows.user(row("bridge", unreadable)), unreadable);
         }

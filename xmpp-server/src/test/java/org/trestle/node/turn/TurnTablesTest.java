@@ -23,10 +23,10 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.turn.TurnConfig.PortRange;
-import org.trestle.turn.credentials.Candidate;
-import org.trestle.turn.credentials.Cause;
-import org.trestle.turn.credentials.CredentialBook;
-import org.trestle.turn.credentials.Issued;
+import org.trestle.turn.credentials.CredentialRefusalCause;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.IssuedCredentials;
+import org.trestle.turn.credentials.PasswordCandidate;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.credentials.StaticUser;
 
@@ -49,8 +49,8 @@ final class TurnTablesTest {
     }
 
     /** Returns "accepted" or the cause of the refusal, as a relay would decide. */
-    private static Object verdict(CredentialBook book, Issued issued, Instant when) {
-        for (Candidate candidate : book.candidates(issued.username(), when)) {
+    private static Object verdict(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
+        for (PasswordCandidate candidate : book.candidates(issued.username(), when)) {
             if (candidate.password().equals(issued.password())) {
                 return candidate.refusal() == null
                         ? "accepted"
@@ -65,20 +65,20 @@ final class TurnTablesTest {
         done(tables.user(new StaticUser("bench", "secret")));
         done(tables.ensureKey(NOW));
         done(elsewhere.ensureKey(NOW));
-        Issued issued = present(tables.book().issue("alice@example.com", tables.lifetime(), NOW));
-        assertEquals("accepted", verdict(elsewhere.book(), issued, NOW));
-        assertEquals(1, elsewhere.book().users().size());
+        IssuedCredentials issued = present(tables.credentials().issue("alice@example.com", tables.lifetime(), NOW));
+        assertEquals("accepted", verdict(elsewhere.credentials(), issued, NOW));
+        assertEquals(1, elsewhere.credentials().users().size());
         done(elsewhere.removeUser("bench"));
-        assertTrue(tables.book().users().isEmpty());
+        assertTrue(tables.credentials().users().isEmpty());
         assertTrue(refusal(tables.removeUser("bench")).contains("turn credentials list"));
     }
 
     @Test
     void aUserIsRemovedHoweverTheNameIsTyped() {
         done(tables.user(new StaticUser("jose\u0301", "secret")));
-        assertTrue(elsewhere.book().users().containsKey("jos\u00e9"));
+        assertTrue(elsewhere.credentials().users().containsKey("jos\u00e9"));
         done(elsewhere.removeUser("jose\u0301"));
-        assertTrue(tables.book().users().isEmpty());
+        assertTrue(tables.credentials().users().isEmpty());
     }
 
     private static <T> T present(@org.jspecify.annotations.Nullable T value) {
@@ -87,25 +87,25 @@ final class TurnTablesTest {
     }
 
     @Test
-    void aRotationCutsNobodyAndARetirementEverybodyOfTheOldKey() {
+    void rotationKeepsOldCredentialsAndRetirementInvalidatesThem() {
         done(tables.ensureKey(NOW));
-        Issued old = present(tables.book().issue("alice", tables.lifetime(), NOW));
+        IssuedCredentials old = present(tables.credentials().issue("alice", tables.lifetime(), NOW));
         SharedKey fresh = done(tables.rotate(null, NOW));
         assertEquals(2, fresh.epoch());
-        Issued issued = present(elsewhere.book().issue("alice", tables.lifetime(), NOW));
+        IssuedCredentials issued = present(elsewhere.credentials().issue("alice", tables.lifetime(), NOW));
         assertEquals(2, issued.epoch());
-        assertEquals("accepted", verdict(elsewhere.book(), old, NOW));
-        assertEquals("accepted", verdict(elsewhere.book(), issued, NOW));
+        assertEquals("accepted", verdict(elsewhere.credentials(), old, NOW));
+        assertEquals("accepted", verdict(elsewhere.credentials(), issued, NOW));
         done(tables.retire(1, NOW));
-        assertEquals(Cause.OLD_KEY, verdict(elsewhere.book(), old, NOW));
-        assertEquals("accepted", verdict(elsewhere.book(), issued, NOW));
+        assertEquals(CredentialRefusalCause.OLD_KEY, verdict(elsewhere.credentials(), old, NOW));
+        assertEquals("accepted", verdict(elsewhere.credentials(), issued, NOW));
         assertTrue(refusal(tables.retire(2, NOW)).contains("turn credentials rotate"));
         assertTrue(refusal(tables.retire(9, NOW)).contains("no key with epoch 9"));
     }
 
     @Test
     void keysAreBoundedAndTheOldestRetiredOneGoesFirst() {
-        for (int i = 1; i <= CredentialBook.MOST_KEYS; i++) {
+        for (int i = 1; i <= CredentialSnapshot.MAX_KEYS; i++) {
             assertEquals(i, done(tables.rotate(null, NOW)).epoch());
         }
         assertTrue(refusal(tables.rotate(null, NOW)).contains("turn credentials retire 1"));
@@ -113,12 +113,12 @@ final class TurnTablesTest {
         done(tables.retire(3, NOW));
         assertEquals(9, done(tables.rotate(null, NOW)).epoch());
         List<Integer> epochs =
-                tables.book().keys().stream().map(SharedKey::epoch).toList();
+                tables.credentials().keys().stream().map(SharedKey::epoch).toList();
         assertEquals(List.of(9, 8, 7, 6, 5, 4, 3, 2), epochs);
     }
 
     @Test
-    void aKeyThatOthersHaveIsTakenOnce() {
+    void suppliedKeyIsAcceptedOnlyOnce() {
         SharedKey theirs = done(tables.rotate("a key of somebody else", NOW));
         assertEquals("a key of somebody else", theirs.secret());
         assertTrue(refusal(tables.rotate("a key of somebody else", NOW)).contains("there already"));
@@ -131,15 +131,17 @@ final class TurnTablesTest {
     @Test
     void aRevokedUserIsRefusedUntilNewCredentials() {
         done(tables.ensureKey(NOW));
-        Issued before = present(tables.book().issue("alice", Duration.ofDays(365), NOW));
+        IssuedCredentials before = present(tables.credentials().issue("alice", Duration.ofDays(365), NOW));
         done(tables.lifetime(Duration.ofMinutes(1)));
         done(tables.revoke("alice"));
-        assertEquals(Cause.REVOKED, verdict(elsewhere.book(), before, NOW));
-        Issued after = present(elsewhere.book().issue("alice", tables.lifetime(), NOW));
-        assertEquals("accepted", verdict(tables.book(), after, NOW));
+        assertEquals(CredentialRefusalCause.REVOKED, verdict(elsewhere.credentials(), before, NOW));
+        IssuedCredentials after = present(elsewhere.credentials().issue("alice", tables.lifetime(), NOW));
+        assertEquals("accepted", verdict(tables.credentials(), after, NOW));
         done(elsewhere.revoke("alice"));
-        assertEquals(Cause.REVOKED, verdict(tables.book(), after, NOW));
-        assertEquals("accepted", verdict(tables.book(), present(tables.book().issue("alice", LONG, NOW)), NOW));
+        assertEquals(CredentialRefusalCause.REVOKED, verdict(tables.credentials(), after, NOW));
+        assertEquals(
+                "accepted",
+                verdict(tables.credentials(), present(tables.credentials().issue("alice", LONG, NOW)), NOW));
     }
 
     @Test
@@ -149,20 +151,23 @@ final class TurnTablesTest {
                 .contains("no key yet"));
         done(tables.revoke("alice"));
         done(tables.rotate(null, NOW));
-        Issued made = present(tables.book().issue("alice", LONG, NOW));
+        IssuedCredentials made = present(tables.credentials().issue("alice", LONG, NOW));
         done(tables.revoke("bob"));
-        assertEquals(Set.of("alice", "bob"), tables.book().revoked().keySet());
+        assertEquals(Set.of("alice", "bob"), tables.credentials().revoked().keySet());
         done(tables.retire(1, NOW));
-        assertEquals(Set.of("bob"), elsewhere.book().revoked().keySet());
-        assertEquals("accepted", verdict(elsewhere.book(), made, NOW));
-        Issued plain = present(tables.book().issue("alice", LONG, NOW));
+        assertEquals(Set.of("bob"), elsewhere.credentials().revoked().keySet());
+        assertEquals("accepted", verdict(elsewhere.credentials(), made, NOW));
+        IssuedCredentials plain = present(tables.credentials().issue("alice", LONG, NOW));
         done(tables.revoke("alice"));
-        assertEquals(Cause.REVOKED, verdict(elsewhere.book(), made, NOW), "a generation is never given twice");
-        assertEquals(Cause.REVOKED, verdict(elsewhere.book(), plain, NOW));
+        assertEquals(
+                CredentialRefusalCause.REVOKED,
+                verdict(elsewhere.credentials(), made, NOW),
+                "a generation is never given twice");
+        assertEquals(CredentialRefusalCause.REVOKED, verdict(elsewhere.credentials(), plain, NOW));
     }
 
     @Test
-    void aNewKeyAndARevocationOfTheSameMomentExcludeEachOther() {
+    void concurrentRotationAndRevocationConflict() {
         done(tables.ensureKey(NOW));
         Runnable rotation = () -> done(elsewhere.rotate(null, NOW));
         Tables late = (Tables) Proxy.newProxyInstance(
@@ -175,7 +180,7 @@ final class TurnTablesTest {
         assertTrue(refusal(new TurnTables(late, new SecureRandom()).revoke("alice"))
                 .contains("changed concurrently"));
         done(tables.revoke("alice"));
-        assertEquals(2, present(tables.book().revoked().get("alice")).upToEpoch());
+        assertEquals(2, present(tables.credentials().revoked().get("alice")).upToEpoch());
     }
 
     @Test
@@ -185,7 +190,7 @@ final class TurnTablesTest {
         done(tables.lifetime(Duration.ofHours(2)));
         assertEquals("example.com", elsewhere.realm());
         assertEquals(Duration.ofHours(2), elsewhere.lifetime());
-        RelayAddress relay = new RelayAddress(
+        RelayAnnouncement relay = new RelayAnnouncement(
                 new NodeId("1f00000000000001"),
                 "192.0.2.1",
                 3478,
@@ -198,7 +203,7 @@ final class TurnTablesTest {
                 12);
         done(tables.announce(relay));
         assertEquals(List.of(relay), elsewhere.relays());
-        RelayAddress shared = TestRelays.relay(relay.node(), "192.0.2.1", 3478, 5349, 443, true, 12);
+        RelayAnnouncement shared = TestRelays.relay(relay.node(), "192.0.2.1", 3478, 5349, 443, true, 12);
         done(tables.announce(shared));
         assertEquals(List.of(shared), elsewhere.relays());
         done(tables.withdraw(relay.node()));
@@ -207,7 +212,7 @@ final class TurnTablesTest {
 
     @Test
     void aRelayOfANodeOfTheFirstFormatHasNoNameForTls() throws Exception {
-        RelayAddress relay = new RelayAddress(
+        RelayAnnouncement relay = new RelayAnnouncement(
                 new NodeId("1f00000000000001"),
                 "192.0.2.1",
                 3478,
@@ -220,7 +225,7 @@ final class TurnTablesTest {
                 12);
         byte[] now = TurnRows.encode(relay);
         byte[] then = Arrays.copyOf(now, now.length - Short.BYTES - "turn2.example.com".length());
-        RelayAddress read = present(TurnRows.relay(new Row("relays", "1f00000000000001", then, 1)));
+        RelayAnnouncement read = present(TurnRows.relay(new Row("relays", "1f00000000000001", then, 1)));
         assertEquals("turn1.example.com", read.certificateName());
         assertEquals("", read.tlsHost());
         assertEquals(443, read.sharedPort());
@@ -229,22 +234,22 @@ final class TurnTablesTest {
     @Test
     void timeLimitedCredentialsAreSwitchedOffAndOnEverywhere() {
         done(tables.ensureKey(NOW));
-        Issued made = present(tables.book().issue("alice", tables.lifetime(), NOW));
+        IssuedCredentials made = present(tables.credentials().issue("alice", tables.lifetime(), NOW));
         done(tables.timeLimited(false));
         done(tables.timeLimited(false));
-        assertNull(elsewhere.book().issue("alice", tables.lifetime(), NOW));
-        assertEquals(Cause.SWITCHED_OFF, verdict(elsewhere.book(), made, NOW));
+        assertNull(elsewhere.credentials().issue("alice", tables.lifetime(), NOW));
+        assertEquals(CredentialRefusalCause.SWITCHED_OFF, verdict(elsewhere.credentials(), made, NOW));
         done(elsewhere.timeLimited(true));
         done(elsewhere.timeLimited(true));
-        assertEquals(made, tables.book().issue("alice", tables.lifetime(), NOW));
-        assertEquals("accepted", verdict(tables.book(), made, NOW));
+        assertEquals(made, tables.credentials().issue("alice", tables.lifetime(), NOW));
+        assertEquals("accepted", verdict(tables.credentials(), made, NOW));
     }
 
     @Test
-    void withoutAQuorumWhatWasKnownStillCounts() {
+    void knownCredentialsRemainValidWithoutAQuorum() {
         done(tables.ensureKey(NOW));
         rows.refuse("no quorum");
         assertTrue(refusal(tables.rotate(null, NOW)).contains("no quorum"));
-        assertNotNull(tables.book().issue("alice", tables.lifetime(), NOW));
+        assertNotNull(tables.credentials().issue("alice", tables.lifetime(), NOW));
     }
 }

@@ -22,19 +22,20 @@ import org.trestle.net.http.HttpLimits;
 final class HalfOpenWebTest {
     private static final int MANY = 600;
     private static final int ADDRESSES = 9;
-    private static final int MOST = 100;
+    private static final int MAX_COUNT = 100;
 
     /** The stalled connections send nothing, a partial ClientHello or a partial request. */
     private static final List<String> FIRST_WORDS =
             List.of("", "\u0016\u0003\u0001\u0002\u0000\u0001", "GET / HTTP/1.1\r\nHost: a\r\nX: ");
 
     @Test
-    void keepNobodyElseOut() throws Exception {
-        HttpLimits limits =
-                new HttpLimits(MOST, MOST / 2, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5));
+    void stalledConnectionsDoNotBlockOtherClients() throws Exception {
+        HttpLimits limits = new HttpLimits(
+                MAX_COUNT, MAX_COUNT / 2, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5));
         List<Socket> open = new ArrayList<>();
-        try (Door door = new Door(limits, new Health(() -> true, () -> true, () -> true))) {
-            int port = URI.create(door.address()).getPort();
+        try (TestHttpServer listener =
+                new TestHttpServer(limits, new HealthRoute(() -> true, () -> true, () -> true))) {
+            int port = URI.create(listener.address()).getPort();
             for (int i = 0; i < MANY; i++) {
                 Socket socket = new Socket(
                         InetAddress.getByName("127.0.0.1"),
@@ -47,11 +48,12 @@ final class HalfOpenWebTest {
                                 .get(i / ADDRESSES % FIRST_WORDS.size())
                                 .getBytes(ISO_8859_1));
                 if (i % 100 == 99) {
-                    String answer = door.say("GET /health/live HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+                    String answer =
+                            listener.sendRaw("GET /health/live HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
                     assertTrue(answer.startsWith("HTTP/1.1 200 "), answer);
                 }
             }
-            door.awaitConnections(connections -> connections > MOST / 2 && connections <= MOST);
+            listener.awaitConnections(connections -> connections > MAX_COUNT / 2 && connections <= MAX_COUNT);
         } finally {
             for (Socket socket : open) {
                 close(socket);

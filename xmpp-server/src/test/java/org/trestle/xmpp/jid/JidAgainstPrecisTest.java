@@ -12,7 +12,7 @@ import rocks.xmpp.precis.PrecisProfiles;
 final class JidAgainstPrecisTest {
 
     @Test
-    void theShortWayForAsciiIsRight() {
+    void theAsciiFastPathMatchesPrecis() {
         for (int seed = 0; seed < 20_000; seed++) {
             String text = ascii(new SplittableRandom(seed));
             assertEquals(
@@ -27,7 +27,7 @@ final class JidAgainstPrecisTest {
     }
 
     @Test
-    void everyJidIsWhatItsTextSays() {
+    void everyJidRoundTrips() {
         String letters = "aAzZ09ßéΣσжÅ漢字ー한🎉\u0301\u200dⅣ＠. -_@/[]:";
         int[] points = letters.codePoints().toArray();
         for (int seed = 0; seed < 50_000; seed++) {
@@ -60,9 +60,9 @@ final class JidAgainstPrecisTest {
         return profile.enforce(part);
     }
 
-    private static String result(String text, UnaryOperator<String> way) {
+    private static String result(String text, UnaryOperator<String> preparation) {
         try {
-            return way.apply(text);
+            return preparation.apply(text);
         } catch (IllegalArgumentException notLegal) {
             return "not legal";
         }

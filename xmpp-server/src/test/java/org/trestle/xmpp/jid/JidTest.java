@@ -81,7 +81,7 @@ final class JidTest {
                 "juliet@example.com/a\nb",
                 "juliet@example.com/\uD800"
             })
-    void refusesWhatIsNoJid(String text) {
+    void refusesInvalidJids(String text) {
         assertNull(Jid.parse(text));
         String why =
                 assertThrows(IllegalArgumentException.class, () -> Jid.of(text)).getMessage();

@@ -22,18 +22,18 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaBytes;
+import org.trestle.xmpp.stanza.StanzaCodec;
 
 final class FrameTest {
     private static final Jid TO = Jid.of("bob@trestle.test/büro");
     private static final Jid FROM = Jid.of("cb1.trestle.test");
 
-    private static Frame.Carried trip(Recipient recipient, int hops, String endpoint, Stanza stanza) {
+    private static Frame.RoutedStanza trip(RecipientMode recipient, int hops, String endpoint, Stanza stanza) {
         ByteBuf frame = FrameCodec.encode(
                 ByteBufAllocator.DEFAULT,
-                new Frame.Carried(recipient, hops, endpoint, stanza instanceof Presence ? "s9" : "", 0, stanza));
+                new Frame.RoutedStanza(recipient, hops, endpoint, stanza instanceof Presence ? "s9" : "", 0, stanza));
         try {
-            return (Frame.Carried) FrameCodec.decode(frame);
+            return (Frame.RoutedStanza) FrameCodec.decode(frame);
         } finally {
             frame.release();
         }
@@ -44,15 +44,16 @@ final class FrameTest {
     void thePriorityOfTheSenderIsInBitsThatEarlierReleasesIgnore(int number) {
         Message message = new Message(Message.Type.CHAT, TO, FROM, null, null, Payload.EMPTY);
         for (Priority sender : List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED)) {
-            Frame.Carried sent = new Frame.Carried(Recipient.ADDRESS, 0, null, "", number, message, sender);
+            Frame.RoutedStanza sent =
+                    new Frame.RoutedStanza(RecipientMode.ADDRESS, 0, null, "", number, message, sender);
             ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, sent);
             try {
                 assertEquals(sent, FrameCodec.decode(frame.duplicate()));
                 // This is how release f69d8dc0 reads the frame.
                 frame.skipBytes(3);
-                assertEquals(TO.toString(), StanzaBytes.text(frame));
-                assertEquals(FROM.toString(), StanzaBytes.text(frame));
-                assertEquals(number, (int) StanzaBytes.number(frame));
+                assertEquals(TO.toString(), StanzaCodec.text(frame));
+                assertEquals(FROM.toString(), StanzaCodec.text(frame));
+                assertEquals(number, (int) StanzaCodec.number(frame));
                 assertFalse(frame.isReadable());
             } finally {
                 frame.release();
@@ -65,7 +66,7 @@ final class FrameTest {
         Payload body = Payload.of("<body  a='1'>x &amp;\n</body>".getBytes(StandardCharsets.UTF_8));
         for (Message.Type type : Message.Type.values()) {
             Message message = new Message(type, TO, FROM, null, "de", body);
-            Frame.Carried carried = trip(Recipient.ADDRESS, 2, null, message);
+            Frame.RoutedStanza carried = trip(RecipientMode.ADDRESS, 2, null, message);
             assertEquals(message, carried.stanza());
             assertArrayEquals(body.bytes(), carried.stanza().payload());
             assertEquals(2, carried.hops());
@@ -73,58 +74,61 @@ final class FrameTest {
         for (Presence.Type type : Presence.Type.values()) {
             Presence presence = new Presence(type, TO, FROM, "7", null, Payload.EMPTY);
             assertEquals(
-                    new Frame.Carried(Recipient.EACH, 0, "s1", "s9", 0, presence),
-                    trip(Recipient.EACH, 0, "s1", presence));
+                    new Frame.RoutedStanza(RecipientMode.EACH, 0, "s1", "s9", 0, presence),
+                    trip(RecipientMode.EACH, 0, "s1", presence));
         }
         for (Iq.Type type : Iq.Type.values()) {
             Iq iq = new Iq(type, TO, FROM, "i", null, body);
-            assertEquals(new Frame.Carried(Recipient.ONLY, 3, "s2", "", 0, iq), trip(Recipient.ONLY, 3, "s2", iq));
+            assertEquals(
+                    new Frame.RoutedStanza(RecipientMode.ONLY, 3, "s2", "", 0, iq),
+                    trip(RecipientMode.ONLY, 3, "s2", iq));
         }
     }
 
     @Test
     void longTextsNeedMoreThanOneByteOfLength() {
         Message message = new Message(Message.Type.CHAT, TO, FROM, "é".repeat(9_000), null, Payload.EMPTY);
-        assertEquals(message, trip(Recipient.ADDRESS, 0, null, message).stanza());
+        assertEquals(message, trip(RecipientMode.ADDRESS, 0, null, message).stanza());
     }
 
     @Test
     void theOtherFramesArriveAsTheyWere() {
-        ByteBuf flow = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Flow(true, TO, "h"));
-        ByteBuf seen = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Seen(false, new Sender(TO, "s"), FROM));
-        assertEquals(new Frame.Flow(true, TO, "h"), FrameCodec.decode(flow));
-        assertEquals(new Frame.Seen(false, new Sender(TO, "s"), FROM), FrameCodec.decode(seen));
+        ByteBuf flow = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.FlowControl(true, TO, "h"));
+        ByteBuf seen = FrameCodec.encode(
+                ByteBufAllocator.DEFAULT, new Frame.PresenceSeen(false, new PresenceOrigin(TO, "s"), FROM));
+        assertEquals(new Frame.FlowControl(true, TO, "h"), FrameCodec.decode(flow));
+        assertEquals(new Frame.PresenceSeen(false, new PresenceOrigin(TO, "s"), FROM), FrameCodec.decode(seen));
         flow.release();
         seen.release();
     }
 
     @Test
-    void whatIsSaidOfComponentsArrivesAsItWas() {
+    void componentFramesSurviveARoundTrip() {
         Message message = new Message(Message.Type.CHAT, FROM, TO, "1", null, Payload.EMPTY);
-        Frame.Tracked tracked =
-                new Frame.Tracked(-7L << 32 | 5, 300, new Frame.Carried(Recipient.ONLY, 1, "c1", "", 0, message));
+        Frame.Tracked tracked = new Frame.Tracked(
+                -7L << 32 | 5, 300, new Frame.RoutedStanza(RecipientMode.ONLY, 1, "c1", "", 0, message));
         Frame.Written written = new Frame.Written(Map.of(-7L << 32 | 5, 300, 9L, Integer.MIN_VALUE));
         Map.of(
                         tracked,
                         FrameCodec.encode(ByteBufAllocator.DEFAULT, tracked),
                         written,
                         FrameCodec.encode(ByteBufAllocator.DEFAULT, written),
-                        new Frame.Over("c1"),
-                        FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Over("c1")),
-                        new Frame.Away("cb1.x"),
-                        FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Away("cb1.x")))
-                .forEach((said, bytes) -> {
-                    assertEquals(said, FrameCodec.decode(bytes));
+                        new Frame.ConnectionClosed("c1"),
+                        FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ConnectionClosed("c1")),
+                        new Frame.ComponentDisconnected("cb1.x"),
+                        FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ComponentDisconnected("cb1.x")))
+                .forEach((output, bytes) -> {
+                    assertEquals(output, FrameCodec.decode(bytes));
                     bytes.release();
                 });
     }
 
     @Test
-    void bytesThatAreNoFrameAreRefusedInOneWay() {
+    void malformedFramesThrowOnlyIllegalArgumentException() {
         ByteBuf good = FrameCodec.encode(
                 ByteBufAllocator.DEFAULT,
-                new Frame.Carried(
-                        Recipient.ONLY,
+                new Frame.RoutedStanza(
+                        RecipientMode.ONLY,
                         0,
                         "s",
                         "s9",

@@ -11,33 +11,33 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.PresenceLedger.Told;
+import org.trestle.xmpp.route.PresenceLedger.Watcher;
 
 final class PresenceLedgerTest {
-    private static final Sender ALICE = new Sender(Jid.of("alice@trestle.test/a"), "s8");
-    private static final Sender CAROL = new Sender(Jid.of("carol@trestle.test/c"), "s9");
-    private static final Told BOB = new Told("s1", Jid.of("bob@trestle.test/b"));
-    private static final Told DAVE = new Told("s2", Jid.of("dave@trestle.test/d"));
+    private static final PresenceOrigin ALICE = new PresenceOrigin(Jid.of("alice@trestle.test/a"), "s8");
+    private static final PresenceOrigin CAROL = new PresenceOrigin(Jid.of("carol@trestle.test/c"), "s9");
+    private static final Watcher BOB = new Watcher("s1", Jid.of("bob@trestle.test/b"));
+    private static final Watcher DAVE = new Watcher("s2", Jid.of("dave@trestle.test/d"));
 
     private final Budget budget = new Budget(Resource.PRESENCE_TRACKING, 10_000, new SimpleMeterRegistry());
     private final PresenceLedger ledger = new PresenceLedger(2, budget);
 
     @Test
-    void whoWasToldIsKnownOnceAtTheEnd() {
+    void removingASenderReturnsEachRecipientOnce() {
         ledger.add(ALICE, BOB, Priority.ACCOUNT);
         ledger.add(ALICE, BOB, Priority.ACCOUNT);
         ledger.add(ALICE, DAVE, Priority.ACCOUNT);
-        assertEquals(Set.of(BOB, DAVE), ledger.end(ALICE));
-        assertEquals(Set.of(), ledger.end(ALICE));
+        assertEquals(Set.of(BOB, DAVE), ledger.removeSender(ALICE));
+        assertEquals(Set.of(), ledger.removeSender(ALICE));
         assertEquals(0, ledger.size());
     }
 
     @Test
-    void whoWasToldOfTheGoodbyeIsNotToldAgain() {
+    void aRemovedEntryIsNotReturnedAgain() {
         ledger.add(ALICE, BOB, Priority.ACCOUNT);
         assertTrue(ledger.remove(ALICE, BOB));
         assertFalse(ledger.remove(ALICE, BOB));
-        assertEquals(Set.of(), ledger.end(ALICE));
+        assertEquals(Set.of(), ledger.removeSender(ALICE));
     }
 
     @Test
@@ -45,8 +45,8 @@ final class PresenceLedgerTest {
         ledger.add(ALICE, BOB, Priority.ACCOUNT);
         ledger.add(CAROL, BOB, Priority.ACCOUNT);
         ledger.add(CAROL, DAVE, Priority.ACCOUNT);
-        ledger.forget("s1");
-        assertEquals(Set.of(DAVE), ledger.end(CAROL));
+        ledger.removeAudience("s1");
+        assertEquals(Set.of(DAVE), ledger.removeSender(CAROL));
         assertEquals(0, ledger.size());
     }
 
@@ -54,9 +54,9 @@ final class PresenceLedgerTest {
     void anAudienceRemembersABoundedNumber() {
         assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
         assertTrue(ledger.add(CAROL, BOB, Priority.ACCOUNT));
-        assertFalse(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
+        assertFalse(ledger.add(new PresenceOrigin(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
         assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
-        ledger.end(ALICE);
-        assertTrue(ledger.add(new Sender(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
+        ledger.removeSender(ALICE);
+        assertTrue(ledger.add(new PresenceOrigin(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));
     }
 }

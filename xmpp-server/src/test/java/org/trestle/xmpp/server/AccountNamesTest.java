@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.session.Setting;
 
 /** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
@@ -20,7 +20,7 @@ final class AccountNamesTest extends RealServers {
     private static final String BIND = "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
 
     private static void await(CompletionStage<?> stage) throws Exception {
-        stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -34,11 +34,11 @@ final class AccountNamesTest extends RealServers {
 
             assertEquals(
                     "not-authorized",
-                    former.say(BIND).until("<(not-authorized|jid)").group(1));
-            bystander.say(BIND).until("<jid>bob@");
+                    former.send(BIND).until("<(not-authorized|jid)").group(1));
+            bystander.send(BIND).until("<jid>bob@");
         }
         try (Wire current = Wire.authenticated(clients(1), "kim")) {
-            current.say(BIND).until("<jid>kim@");
+            current.send(BIND).until("<jid>kim@");
         }
     }
 
@@ -58,16 +58,16 @@ final class AccountNamesTest extends RealServers {
     void registrationIsClosedWhereAnAccountWouldBypassTokens() throws Exception {
         Conference.setUp(cluster);
         TestCluster.Node node = cluster.node(0);
-        TokenTerms terms = new TokenTerms("desk", TokenTerms.Proof.SECRET, "s", false, false);
-        await(node.tables.commit(TokenTerms.put(Setting.REGISTRATION.put(Change.of(), true), "meet.test", terms)
+        TokenSettings terms = new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", false, false);
+        await(node.tables.commit(TokenSettings.put(Setting.REGISTRATION.put(Change.of(), true), "meet.test", terms)
                 .build()));
 
         for (String domain : List.of("auth.meet.test", "meet.test", "trestle.test")) {
             try (Wire wire = new Wire(clients(0))) {
-                wire.say("<stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
+                wire.send("<stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
                                 + " xmlns:stream='http://etherx.jabber.org/streams'>")
                         .until("</stream:features>");
-                wire.say("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>eve</username>"
+                wire.send("<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>eve</username>"
                                 + "<password>a long secret</password></query></iq>")
                         .until("<iq |<stream:error");
             }

@@ -22,7 +22,7 @@ import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureHost;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
@@ -51,7 +51,7 @@ final class AdHocTest {
     void start() throws Exception {
         cluster = new TestCluster(1);
         TestCluster.Node node = cluster.node(0);
-        FeatureSite site = new FeatureSite(
+        FeatureServices site = new FeatureServices(
                 node,
                 node.accounts,
                 node.callBridges,
@@ -120,7 +120,7 @@ final class AdHocTest {
                     "urn:paint",
                     "Paint",
                     null,
-                    List.of(Field.of(Field.Kind.TEXT_SINGLE, var, var).must()));
+                    List.of(Field.of(Field.Kind.TEXT_SINGLE, var, var).asRequired()));
         }
     }
 
@@ -181,7 +181,7 @@ final class AdHocTest {
     }
 
     @Test
-    void executeGoesOnWhateverIsNext() {
+    void executeAdvancesToTheNextStep() {
         String session = begin();
         command(send(session, form("name", "fence")));
         assertEquals("completed", command(send(session, form("color", "red"))).attribute("status"));
@@ -216,7 +216,7 @@ final class AdHocTest {
     }
 
     @Test
-    void cancelledIsOver() {
+    void cancellingEndsTheSession() {
         String session = begin();
         Element end = command(send(session + " action='cancel'", ""));
         assertEquals("canceled", end.attribute("status"));
@@ -242,7 +242,7 @@ final class AdHocTest {
         "sessionid='made-up', BAD_REQUEST, bad-sessionid",
         "sessionid='99-000000000000000000000000', BAD_REQUEST, bad-sessionid"
     })
-    void whatCannotBe(String attributes, Condition condition, String application) {
+    void invalidRequestsAreRefused(String attributes, Condition condition, String application) {
         refused(send(attributes, ""), condition, application);
     }
 
@@ -257,14 +257,14 @@ final class AdHocTest {
     }
 
     @Test
-    void whoMayNotIsForbiddenAndWhatIsNotThereIsNotFound() {
+    void unauthorizedAndUnknownCommandsAreRefused() {
         refused(send(BOB, "node='paint'", ""), Condition.FORBIDDEN, null);
         refused(send(ALICE, "node='dance'", ""), Condition.ITEM_NOT_FOUND, null);
         refused(send(ALICE, "", ""), Condition.ITEM_NOT_FOUND, null);
     }
 
     @Test
-    void aSessionEndsWhenItsTimeIsOver() {
+    void anIdleSessionExpires() {
         String session = begin();
         cluster.timers.advance(Duration.ofMinutes(9));
         refused(send(session, ""), Condition.BAD_REQUEST, "bad-payload");
@@ -275,7 +275,7 @@ final class AdHocTest {
     }
 
     @Test
-    void ofTooManyOfOneTheOldestEnds() {
+    void theOldestSessionIsEvictedAtThePerUserLimit() {
         String oldest = begin();
         cluster.timers.advance(Duration.ofSeconds(1));
         String last = oldest;
@@ -288,7 +288,7 @@ final class AdHocTest {
     }
 
     @Test
-    void aStepThatIsUnderWayIsNotTakenTwice() {
+    void aStepInProgressIsNotExecutedTwice() {
         String session = begin();
         slow = new CompletableFuture<>();
         host.server(
@@ -308,7 +308,7 @@ final class AdHocTest {
     }
 
     @Test
-    void aFailureOfOursEndsTheSession() {
+    void anInternalErrorEndsTheSession() {
         String session = begin();
         slow = CompletableFuture.failedFuture(new IllegalStateException("broken on purpose"));
         refused(send(session, form("name", "x")), Condition.INTERNAL_SERVER_ERROR, null);

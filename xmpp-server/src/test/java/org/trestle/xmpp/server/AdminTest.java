@@ -40,16 +40,16 @@ final class AdminTest {
     private static final String COMMANDS = "http://jabber.org/protocol/commands";
 
     private TestCluster cluster;
-    private Asking admin;
+    private IqRequester admin;
     private Peer adminPeer;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
-        got(cluster.node(0).accounts.add(jid("root"), "one", true));
-        got(cluster.node(0).accounts.add(jid("bob"), "one", false));
+        await(cluster.node(0).accounts.add(jid("root"), "one", true));
+        await(cluster.node(0).accounts.add(jid("bob"), "one", false));
         adminPeer = cluster.node(0).client("root", "r");
-        admin = new Asking(adminPeer);
+        admin = new IqRequester(adminPeer);
     }
 
     @AfterEach
@@ -79,7 +79,7 @@ final class AdminTest {
                 + "</value></field>" + form + "</x></command>";
     }
 
-    private static String session(Asking asks, String name) throws Exception {
+    private static String session(IqRequester asks, String name) throws Exception {
         Element command = asks.set(SERVER, execute(name));
         assertEquals("executing", command.attribute("status"));
         Element actions = command.child("actions", COMMANDS);
@@ -88,13 +88,13 @@ final class AdminTest {
         return Objects.requireNonNull(command.attribute("sessionid"));
     }
 
-    private static Element done(Asking asks, String name, Map<String, List<String>> fields) throws Exception {
+    private static Element done(IqRequester asks, String name, Map<String, List<String>> fields) throws Exception {
         Element command = asks.set(SERVER, filled(name, session(asks, name), fields));
         assertEquals("completed", command.attribute("status"));
         return command;
     }
 
-    private static void refused(Asking asks, String name, Map<String, List<String>> fields, Condition condition)
+    private static void refused(IqRequester asks, String name, Map<String, List<String>> fields, Condition condition)
             throws Exception {
         asks.refused(Iq.Type.SET, SERVER, filled(name, session(asks, name), fields), condition);
     }
@@ -109,8 +109,8 @@ final class AdminTest {
                 .toList();
     }
 
-    private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    private static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private TableAccounts accounts(int node) {
@@ -153,7 +153,7 @@ final class AdminTest {
                         "set-welcome",
                         "user-stats"),
                 List.copyOf(nodes));
-        Asking bob = new Asking(cluster.node(1).client("bob", "b"));
+        IqRequester bob = new IqRequester(cluster.node(1).client("bob", "b"));
         assertEquals(List.of(), bob.get(SERVER, list).children());
         bob.refused(Iq.Type.SET, SERVER, execute("add-user"), Condition.FORBIDDEN);
         String node = "<query xmlns='http://jabber.org/protocol/disco#info' node='" + ADMIN + "#add-user'/>";
@@ -180,7 +180,7 @@ final class AdminTest {
             cluster.settle();
             assertFalse(done.isDone());
             cluster.log().lag(cluster.node(1).id, false);
-            got(done);
+            await(done);
         }
     }
 
@@ -205,7 +205,7 @@ final class AdminTest {
     }
 
     @Test
-    void whatIsWrongWithAFormIsSaidAndItCanBeFilledInAgain() throws Exception {
+    void anInvalidFormIsRefusedAndCanBeResubmitted() throws Exception {
         String session = session(admin, "add-user");
         for (Map<String, List<String>> wrong : List.of(
                 Map.of("accountjid", List.of(jid("carol"))),
@@ -239,11 +239,11 @@ final class AdminTest {
     }
 
     @Test
-    void aGrantedCallBridgeMakesAGuestWhoVanishesOnTime() throws Exception {
+    void aGrantedCallBridgeCreatesAGuestThatExpires() throws Exception {
         Peer cb1 = cluster.node(1).component("cb1");
-        Asking bridge = new Asking(cb1);
+        IqRequester bridge = new IqRequester(cb1);
         bridge.refused(Iq.Type.SET, SERVER, execute("add-user"), Condition.FORBIDDEN);
-        got(cluster.node(0).callBridges.grant("cb1", true));
+        await(cluster.node(0).callBridges.grant("cb1", true));
         cluster.node(0).leads = true;
         Instant end = cluster.timers.now().plusSeconds(3600);
         Element command = done(
@@ -252,9 +252,9 @@ final class AdminTest {
                 Map.of("accountjid", List.of(jid("guest")), "password", List.of("pw"), "x-expiry", List.of("3600")));
         assertEquals(List.of(end.toString()), values(command, "x-expiry"));
         assertNotNull(accounts(0).keys(jid("guest")), "logs in on any node");
-        assertEquals(end, accounts(0).standing(jid("guest")).expiry());
+        assertEquals(end, accounts(0).status(jid("guest")).expiry());
         bridge.refused(Iq.Type.SET, SERVER, execute("edit-admin"), Condition.FORBIDDEN);
-        got(cluster.node(0).callBridges.grant("cb1", false));
+        await(cluster.node(0).callBridges.grant("cb1", false));
         bridge.refused(Iq.Type.SET, SERVER, execute("add-user"), Condition.FORBIDDEN);
         cluster.timers.advance(Duration.ofHours(1));
         assertFalse(cluster.node(1).accounts.exists(jid("guest")));
@@ -263,7 +263,7 @@ final class AdminTest {
     @Test
     void deletesSeveralWithTheirSessions() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
-        got(cluster.node(0).accounts.add(jid("carol"), "one", false));
+        await(cluster.node(0).accounts.add(jid("carol"), "one", false));
         done(admin, "delete-user", Map.of("accountjids", List.of(jid("bob"), jid("carol"))));
         assertEquals(1, cluster.node(1).accounts.list().size());
         assertEquals(
@@ -273,7 +273,7 @@ final class AdminTest {
     }
 
     @Test
-    void nobodyShutsTheDoorBehindHimself() throws Exception {
+    void anAdministratorCannotDeleteOrDisableItself() throws Exception {
         String own = jid("admin");
         refused(admin, "delete-user", Map.of("accountjids", List.of(own)), Condition.NOT_ACCEPTABLE);
         refused(admin, "disable-user", Map.of("accountjids", List.of(own)), Condition.NOT_ACCEPTABLE);
@@ -329,7 +329,7 @@ final class AdminTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"restart", "shutdown", "edit-blacklist", "edit-whitelist"})
-    void whatDoesNotMakeSenseHereSaysSo(String name) throws Exception {
+    void unsupportedCommandsAreRefused(String name) throws Exception {
         admin.refused(Iq.Type.SET, SERVER, execute(name), Condition.FEATURE_NOT_IMPLEMENTED);
     }
 
@@ -355,11 +355,11 @@ final class AdminTest {
     }
 
     @Test
-    void tellsOfAUser() throws Exception {
+    void reportsUserDetails() throws Exception {
         cluster.timers.advance(Duration.ofSeconds(60));
         cluster.node(1).client("bob", "b");
         cluster.timers.advance(Duration.ofSeconds(5));
-        Asking own = new Asking(cluster.node(1).client("bob", "c"));
+        IqRequester own = new IqRequester(cluster.node(1).client("bob", "c"));
         own.result(
                 Iq.Type.SET,
                 jid("bob"),
@@ -400,7 +400,7 @@ final class AdminTest {
     }
 
     @Test
-    void whoLogsInForTheFirstTimeIsWelcomed() throws Exception {
+    void theFirstLoginGetsTheWelcomeMessage() throws Exception {
         done(admin, "set-welcome", Map.of("welcome", List.of("Welcome!")));
         Peer bob = cluster.node(1).client("bob", "b");
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, null));
@@ -417,7 +417,7 @@ final class AdminTest {
         done(admin, "edit-admin", Map.of("adminjids", List.of(jid("bob"))));
         assertTrue(cluster.node(1).accounts.isAdmin(jid("bob")));
         admin.refused(Iq.Type.SET, SERVER, execute("edit-admin"), Condition.FORBIDDEN);
-        Asking bob = new Asking(cluster.node(1).client("bob", "b"));
+        IqRequester bob = new IqRequester(cluster.node(1).client("bob", "b"));
         refused(bob, "edit-admin", Map.of("adminjids", List.of(jid("nobody"))), Condition.BAD_REQUEST);
         refused(bob, "edit-admin", Map.of("adminjids", List.of()), Condition.BAD_REQUEST);
     }

@@ -56,7 +56,7 @@ final class AnonymousTest {
     }
 
     @Test
-    void talksAndLeavesNothing() throws Exception {
+    void exchangesMessagesAndStoresNothing() throws Exception {
         guest.chat(alice.jid, "hi");
         alice.expectMessage("hi");
         alice.chat(guest.jid, "who are you");
@@ -81,7 +81,7 @@ final class AnonymousTest {
         assertTrue(
                 guest.expectIq(Iq.Type.RESULT, "r").children().get(0).children().isEmpty());
 
-        guest.closes();
+        guest.closeStream();
         cluster.settle();
         alice.message(Message.Type.CHAT, account, "too late");
         alice.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, account);
@@ -107,22 +107,22 @@ final class AnonymousTest {
         first.client("bob", "b");
         assertEquals(2, first.core.guestSessions().size());
         assertEquals(0, cluster.node(1).core.guestSessions().size());
-        carol.closes();
+        carol.closeStream();
         cluster.settle();
         assertEquals(1, first.core.guestSessions().size());
     }
 
     @Test
-    void goesOnUnderTheNameThatItHad() throws Exception {
+    void resumesUnderItsOriginalName() throws Exception {
         String id = guest.enable(true, 0);
         assertNotNull(id);
-        guest.breaks();
+        guest.breakConnection();
         alice.chat(guest.jid, "meanwhile");
         Jid before = guest.jid;
 
-        Peer stranger = new Peer(cluster.loop(), BareJid.of("mallory@" + TestCluster.DOMAIN));
-        guest.jid = stranger.jid;
-        assertInstanceOf(ResumeResult.Failed.class, guest.resume(cluster.node(0), stranger, id, 0));
+        Peer unauthenticated = new Peer(cluster.loop(), BareJid.of("mallory@" + TestCluster.DOMAIN));
+        guest.jid = unauthenticated.jid;
+        assertInstanceOf(ResumeResult.Failed.class, guest.resume(cluster.node(0), unauthenticated, id, 0));
 
         Peer again = new Peer(cluster.loop(), BareJid.of(AnonymousNames.next() + "@" + TestCluster.DOMAIN));
         guest.jid = again.jid;
@@ -132,7 +132,7 @@ final class AnonymousTest {
 
     /** An administrator can create an account whose name looks like an anonymous one. */
     @Test
-    void anAccountWhoseNameLooksLikeThatIsAnAccount() throws Exception {
+    void anAccountWithAnAnonymousLookingNameIsNotAnonymous() throws Exception {
         String account = guest.jid.bare().toString();
         cluster.node(0)
                 .accounts
@@ -143,7 +143,7 @@ final class AnonymousTest {
         guest.expectIq(Iq.Type.RESULT, "s");
         String id = guest.enable(true, 0);
         assertNotNull(id);
-        guest.breaks();
+        guest.breakConnection();
         Peer other = new Peer(cluster.loop(), BareJid.of(AnonymousNames.next() + "@" + TestCluster.DOMAIN));
         guest.jid = other.jid;
         assertInstanceOf(ResumeResult.Failed.class, guest.resume(cluster.node(0), other, id, 0));

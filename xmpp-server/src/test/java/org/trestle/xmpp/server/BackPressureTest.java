@@ -73,7 +73,7 @@ final class BackPressureTest {
     /** A call bridge serves many users, so one that does not read must not block it for the others. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aSenderGoesOnAfterAShortWhileAlthoughOneReceiverDoesNotRead(int node) throws Exception {
+    void aPausedSenderResumesAlthoughOneRecipientDoesNotRead(int node) throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         Peer bob = cluster.node(node).client("bob", "b").writable(false);
         Peer carol = cluster.node(node).client("carol", "c");
@@ -133,7 +133,7 @@ final class BackPressureTest {
      * everything.
      */
     @Test
-    void whoCannotBeToldOfPresenceOrAnAnswerIsClosed() throws Exception {
+    void aRecipientWithoutRoomForPresenceIsClosed() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b").writable(false);
         for (int i = 0; i <= EXCESS; i++) {
@@ -152,7 +152,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void aSenderWithTwoSlowReceiversGoesOnWhenBothRead() throws Exception {
+    void aSenderWithTwoSlowRecipientsResumesWhenBothRead() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b").writable(false);
         Peer carol = cluster.node(1).client("carol", "c").writable(false);
@@ -163,7 +163,7 @@ final class BackPressureTest {
         bob.writable(true);
         cluster.node(0).client("dave", "d").chat(alice.jid, "later");
         alice.expectMessage("later");
-        carol.breaks();
+        carol.breakConnection();
         assertTrue(alice.reading());
     }
 
@@ -183,7 +183,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void whatGoesOnComingIsBouncedBeyondTheLimit() throws Exception {
+    void stanzasBeyondTheLimitAreBounced() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b").writable(false);
         for (int i = 0; i <= EXCESS + 1; i++) {
@@ -200,7 +200,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void whoDoesNotReadForALongTimeIsClosed() throws Exception {
+    void aSlowReaderIsClosedAfterTheTimeout() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b").writable(false);
         alice.chat(bob.jid, "1");
@@ -217,7 +217,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void aHolderWhoseWordWasLostDoesNotStopASenderForEver() throws Exception {
+    void aLostResumeFrameDoesNotPauseASenderForever() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b").writable(false);
         alice.chat(bob.jid, "1");
@@ -232,8 +232,8 @@ final class BackPressureTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         cluster.timers.advance(Duration.ofSeconds(65));
-        assertNotNull(alice.spaces.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
-        assertNotNull(bob.spaces.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertNotNull(alice.spaces.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        assertNotNull(bob.spaces.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         alice.space();
         cluster.timers.advance(Duration.ofSeconds(60));
         assertEquals("ping", ((Iq) bob.expect()).content().firstName());
@@ -242,7 +242,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void whoIsSilentIsAskedAndClosedWhenItDoesNotAnswer() throws Exception {
+    void anIdlePeerIsPingedAndClosedIfItDoesNotAnswer() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bridge = cluster.node(0).component("cb1");
         cluster.timers.advance(Duration.ofSeconds(125));

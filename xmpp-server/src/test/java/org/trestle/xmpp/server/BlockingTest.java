@@ -80,7 +80,7 @@ final class BlockingTest {
     }
 
     @Test
-    void theListIsTheSameForAllResourcesAndEachThatAskedHearsOfChanges() throws Exception {
+    void resourcesShareTheListAndGetPushesAfterRequestingIt() throws Exception {
         assertEquals(List.of(), asked(phone));
         set(alice, list("block", "bob@trestle.test", "Carol@Trestle.test/x"));
         assertEquals(List.of("bob@trestle.test", "carol@trestle.test/x"), pushed(phone, "block"));
@@ -127,7 +127,7 @@ final class BlockingTest {
     }
 
     @Test
-    void nothingComesFromWhoIsBlocked() throws Exception {
+    void stanzasFromABlockedJidAreNotDelivered() throws Exception {
         set(phone, list("block", "bob@trestle.test"));
         alice.available(0);
         bob.chat(alice.jid, "hello");
@@ -150,7 +150,7 @@ final class BlockingTest {
     }
 
     @Test
-    void nothingGoesToWhoIsBlocked() throws Exception {
+    void stanzasToABlockedJidAreRefused() throws Exception {
         set(alice, list("block", "bob@trestle.test"));
         alice.chat(bob.jid, "hello");
         refused(bob.jid);
@@ -195,7 +195,7 @@ final class BlockingTest {
     }
 
     @Test
-    void whoHadThePresenceIsSaidGoodbye() throws Exception {
+    void blockingSendsUnavailablePresence() throws Exception {
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
         set(phone, list("block", "bob@trestle.test"));
@@ -212,7 +212,7 @@ final class BlockingTest {
     }
 
     @Test
-    void aSubscriberIsSaidGoodbyeAndSeesTheAccountAgainWhenItIsUnblocked() throws Exception {
+    void aBlockedSubscriberSeesTheAccountOfflineUntilUnblocked() throws Exception {
         Jid account = Jid.of("alice@trestle.test");
         alice.send(Presence.of(Presence.Type.SUBSCRIBED, null, BOB));
         alice.expectNothing();
@@ -245,11 +245,11 @@ final class BlockingTest {
     }
 
     @Test
-    void theEndOfWhoIsBlockedIsNotTold() throws Exception {
+    void unavailablePresenceOfABlockedJidIsNotDelivered() throws Exception {
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, alice.jid));
         alice.expectPresence(Presence.Type.AVAILABLE, bob.jid);
         set(alice, list("block", "bob@trestle.test"));
-        bob.breaks();
+        bob.breakConnection();
         Peer carol = cluster.node(1).client("carol", "c");
         carol.chat(alice.jid, "next");
         alice.expectMessage("next");

@@ -35,7 +35,7 @@ final class BoshTest extends WebServers {
         try (Wire bob = Wire.client(clients(1), "bob", "b")) {
             BoshWire alice = BoshWire.client(port(0), "alice", "a");
             CompletableFuture<String> waits = alice.next("", "");
-            bob.say(message("alice@trestle.test/a", "one"));
+            bob.send(message("alice@trestle.test/a", "one"));
             assertEquals(
                     "<body xmlns='http://jabber.org/protocol/httpbind'><message xmlns='jabber:client'"
                             + " from='bob@trestle.test/b' to='alice@trestle.test/a' type='chat'><body>one</body></message>"
@@ -50,7 +50,7 @@ final class BoshTest extends WebServers {
             assertEquals("<body xmlns='http://jabber.org/protocol/httpbind' type='terminate'/>", goodbye);
             assertTrue(BoshWire.get(second).contains("type='terminate'"));
             bob.until("<body>three</body>");
-            assertEquals(NOT_FOUND, alice.say(""));
+            assertEquals(NOT_FOUND, alice.send(""));
         }
     }
 
@@ -64,7 +64,7 @@ final class BoshTest extends WebServers {
             CompletableFuture<String> first = alice.request(rid + 1, "", message("bob@trestle.test/b", "1"));
             bob.until("<body>1</body>.*<body>2</body>");
             assertEquals(EMPTY, BoshWire.get(first));
-            bob.say(message("alice@trestle.test/a", "answer"));
+            bob.send(message("alice@trestle.test/a", "answer"));
             String answer = BoshWire.get(second);
             assertTrue(answer.contains("<body>answer</body>"), answer);
             assertEquals(answer, BoshWire.get(alice.request(rid + 2, "", message("bob@trestle.test/b", "2"))));
@@ -73,28 +73,29 @@ final class BoshTest extends WebServers {
             bob.until("^((?!<body>2).)*<body>3</body>");
             CompletableFuture<String> again = alice.request(alice.rid, "", message("bob@trestle.test/b", "3"));
             assertEquals(EMPTY, BoshWire.get(lost));
-            bob.say(message("alice@trestle.test/a", "still here"));
+            bob.send(message("alice@trestle.test/a", "still here"));
             assertTrue(BoshWire.get(again).contains("<body>still here</body>"));
             assertEquals(NOT_FOUND, BoshWire.get(alice.request(alice.rid + 50, "", "")));
-            assertEquals(NOT_FOUND, alice.say(""), "the session ends with a number that cannot be");
+            assertEquals(NOT_FOUND, alice.send(""), "the session ends with a number that cannot be");
         }
     }
 
     @Test
-    void aSessionGoesOnOnAWebSocket() throws Exception {
+    void aSessionResumesOnAWebSocket() throws Exception {
         BoshWire bosh = BoshWire.client(port(0), "alice", "a");
-        String enabled = bosh.until(bosh.say("<enable xmlns='urn:xmpp:sm:3' resume='true'/>"), "<enabled ");
+        String enabled = bosh.until(bosh.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>"), "<enabled ");
         String id = enabled.replaceFirst("(?s).*<enabled [^>]* id='([^']+)'.*", "$1");
         try (Wire bob = Wire.client(clients(1), "bob", "b");
                 WebWire web = WebWire.authenticated(port(0), "alice")) {
-            web.say("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>").until("<resumed .*");
-            bob.say(message("alice@trestle.test/a", "there"));
+            web.send("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>")
+                    .until("<resumed .*");
+            bob.send(message("alice@trestle.test/a", "there"));
             web.until("<message.*there.*");
             BoshWire back = new BoshWire(port(0));
             back.open("wait='60' hold='1'");
-            back.until(back.say(Wire.auth("alice")), "<success");
+            back.until(back.send(Wire.auth("alice")), "<success");
             back.restart();
-            String resumed = back.say("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>");
+            String resumed = back.send("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>");
             back.until(resumed, "<body>there</body>");
         }
     }
@@ -119,14 +120,14 @@ final class BoshTest extends WebServers {
     }
 
     @Test
-    void whoLetsNoRequestWaitAsksSeldom() throws Exception {
+    void pollingTooOftenIsAPolicyViolation() throws Exception {
         BoshWire alice = new BoshWire(port(0));
         assertTrue(alice.open("wait='0' hold='1'").contains("hold='0' requests='1'"));
-        String answer = alice.say("");
+        String answer = alice.send("");
         for (int i = 0;
                 i < 20 && answer.equals(EMPTY);
                 i++) { // A busy host may not poll fast enough on the first attempt.
-            answer = alice.say("");
+            answer = alice.send("");
         }
         assertTrue(answer.contains("condition='policy-violation'"), answer);
     }
@@ -136,25 +137,27 @@ final class BoshTest extends WebServers {
         BoshWire alice = new BoshWire(port(0));
         assertTrue(alice.open("wait='1' hold='1'").contains(" wait='1' hold='1' requests='2'"));
         long before = System.nanoTime();
-        assertEquals(EMPTY, alice.say(""));
+        assertEquals(EMPTY, alice.send(""));
         long waited = System.nanoTime() - before;
         assertTrue(waited > TimeUnit.MILLISECONDS.toNanos(900), waited + " ns");
     }
 
     @Test
-    void aStrangerMaySendLittle() throws Exception {
-        BoshWire stranger = new BoshWire(port(0));
-        stranger.open("wait='60' hold='1'");
+    void unauthenticatedRequestsHaveASmallSizeLimit() throws Exception {
+        BoshWire unauthenticated = new BoshWire(port(0));
+        unauthenticated.open("wait='60' hold='1'");
         String large = message("bob@trestle.test/b", "x".repeat(STANZA / 2));
         String body = "<body xmlns='http://jabber.org/protocol/httpbind' rid='1' sid='";
         assertEquals(
                 413,
-                stranger.post(body + "no'>" + large + "</body>")
+                unauthenticated
+                        .post(body + "no'>" + large + "</body>")
                         .get(90, TimeUnit.SECONDS)
                         .statusCode());
         assertEquals(
                 413,
-                stranger.post(body + stranger.sid + "'>" + large + "</body>")
+                unauthenticated
+                        .post(body + unauthenticated.sid + "'>" + large + "</body>")
                         .get(90, TimeUnit.SECONDS)
                         .statusCode());
         try (Wire bob = Wire.client(clients(0), "bob", "b")) {
@@ -162,7 +165,7 @@ final class BoshTest extends WebServers {
             alice.next("", large);
             bob.until("<message [^>]*>.*</message>");
         }
-        assertEquals(0, doors.get(0).arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, httpServers.get(0).arrivals().total(Admission.Event.DISPLACED));
     }
 
     @ParameterizedTest
@@ -178,14 +181,14 @@ final class BoshTest extends WebServers {
     void whatIsRefusedOn5222IsRefusedHere(String content, String condition) throws Exception {
         BoshWire alice = new BoshWire(port(0));
         alice.open("wait='60' hold='1'");
-        String answer = alice.say(content);
+        String answer = alice.send(content);
         assertTrue(answer.contains("type='terminate' condition='remote-stream-error'"), answer);
         assertTrue(answer.contains(condition), answer);
-        assertEquals(NOT_FOUND, alice.say(""));
+        assertEquals(NOT_FOUND, alice.send(""));
     }
 
     @Test
-    void bombsOfXmlDoNotGoOff() throws Exception {
+    void xmlBombsAreRefused() throws Exception {
         StringBuilder attributes = new StringBuilder();
         StringBuilder names = new StringBuilder();
         for (int i = 0; i < 1500; i++) {
@@ -199,17 +202,17 @@ final class BoshTest extends WebServers {
                 "<a" + attributes + "/>",
                 "<a" + attributes.toString().replace(" a", " xmlns:a").replace("''", "'x'") + "/>",
                 "<a>" + names + "</a>")) {
-            BoshWire stranger = new BoshWire(port(0));
-            stranger.open("wait='60' hold='1'");
-            String answer = stranger.say(bomb);
+            BoshWire unauthenticated = new BoshWire(port(0));
+            unauthenticated.open("wait='60' hold='1'");
+            String answer = unauthenticated.send(bomb);
             assertTrue(answer.contains("<policy-violation"), () -> bomb.substring(0, 30) + ": " + answer);
-            assertEquals(NOT_FOUND, stranger.say(""));
+            assertEquals(NOT_FOUND, unauthenticated.send(""));
         }
     }
 
     /** The server never decompresses a request body, however small it is. */
     @Test
-    void packedBombsAreNoRequests() throws Exception {
+    void compressedBodiesAreRefused() throws Exception {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         try (OutputStream out = new GZIPOutputStream(packed)) {
             out.write(new byte[4 << 20]);
@@ -235,7 +238,7 @@ final class BoshTest extends WebServers {
                 "<body xmlns='http://jabber.org/protocol/httpbind' to='trestle.test'/> | bad-request",
                 "no XML | bad-request",
             })
-    void whatIsNoRequestIsSaidToBeNone(String text, String condition) throws Exception {
+    void malformedRequestsAreRefused(String text, String condition) throws Exception {
         String answer =
                 new BoshWire(port(0)).post(text).get(90, TimeUnit.SECONDS).body();
         assertEquals(
@@ -244,11 +247,11 @@ final class BoshTest extends WebServers {
     }
 
     @Test
-    void theStreamIsOpenedAnewAfterTheLogin() throws Exception {
+    void theStreamMustBeRestartedAfterAuthentication() throws Exception {
         BoshWire alice = new BoshWire(port(0));
         alice.open("wait='60' hold='1'");
-        alice.until(alice.say(Wire.auth("alice")), "<success");
-        String answer = alice.say(message("bob@trestle.test/b", "too early"));
+        alice.until(alice.send(Wire.auth("alice")), "<success");
+        String answer = alice.send(message("bob@trestle.test/b", "too early"));
         assertTrue(answer.contains("<bad-format"), answer);
     }
 }

@@ -49,7 +49,7 @@ final class BoshWire {
         return answer.get(90, TimeUnit.SECONDS);
     }
 
-    String say(String content) throws Exception {
+    String send(String content) throws Exception {
         return get(next("", content));
     }
 
@@ -70,21 +70,21 @@ final class BoshWire {
     static BoshWire client(int port, String account, String resource) throws Exception {
         BoshWire wire = new BoshWire(port);
         wire.open("wait='60' hold='1'");
-        wire.until(wire.say(Wire.auth(account)), "<success");
+        wire.until(wire.send(Wire.auth(account)), "<success");
         wire.until(wire.restart(), "<bind ");
-        String bound = wire.say("<iq xmlns='jabber:client' type='set' id='b'>"
+        String bound = wire.send("<iq xmlns='jabber:client' type='set' id='b'>"
                 + "<bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource + "</resource></bind></iq>");
         wire.until(bound, account + "@trestle.test/" + resource);
         return wire;
     }
 
     /** Polls until the text has arrived. It may already be in {@code answer}. */
-    String until(String answer, String words) throws Exception {
+    String until(String answer, String text) throws Exception {
         StringBuilder all = new StringBuilder(answer);
-        while (all.indexOf(words) < 0) {
-            String more = say("");
+        while (all.indexOf(text) < 0) {
+            String more = send("");
             if (more.contains("type='terminate'")) {
-                throw new IOException("the session ended before " + words + " came: " + all + more);
+                throw new IOException("the session ended before " + text + " came: " + all + more);
             }
             all.append(more);
         }

@@ -99,7 +99,7 @@ final class CarbonsTest {
     }
 
     @Test
-    void whoGetsTheMessageItselfGetsNoCopy() throws Exception {
+    void aResourceThatGetsTheOriginalGetsNoCopy() throws Exception {
         bob.available(1);
         tablet.available(1);
         bob.expectPresence(org.trestle.xmpp.stanza.Presence.Type.AVAILABLE, tablet.jid);
@@ -124,7 +124,7 @@ final class CarbonsTest {
     }
 
     @Test
-    void whatPeopleWriteIsCopiedAndTheRestIsNot() throws Exception {
+    void onlyEligibleMessagesAreCopied() throws Exception {
         alice.message(Message.Type.NORMAL, bob.jid.toString(), "normal");
         bob.expectMessage("normal");
         bothGet(Message.Type.NORMAL);
@@ -153,7 +153,7 @@ final class CarbonsTest {
     }
 
     @Test
-    void whatIsPrivateIsNotCopied() throws Exception {
+    void privateMessagesAreNotCopied() throws Exception {
         Element[] marks = {
             hint("private", CARBONS),
             hint("no-copy", "urn:xmpp:hints"),
@@ -185,7 +185,7 @@ final class CarbonsTest {
     }
 
     @Test
-    void whatAComponentWritesIsCopiedForItsReceiver() throws Exception {
+    void aComponentsMessageIsCopiedForItsRecipient() throws Exception {
         Peer bridge = cluster.node(1).component("cb1");
         bridge.send(Message.of(Message.Type.CHAT, Jid.of("room@cb1.trestle.test"), bob.jid, body("welcome")));
         bob.expectMessage("welcome");
@@ -220,8 +220,8 @@ final class CarbonsTest {
     }
 
     @Test
-    void aCopyThatCannotBeDeliveredIsNobodysBusiness() throws Exception {
-        tablet.breaks();
+    void anUndeliverableCopyIsDroppedSilently() throws Exception {
+        tablet.breakConnection();
         alice.chat(bob.jid, "hello");
         bob.expectMessage("hello");
         copied(phone, "sent", Message.Type.CHAT);

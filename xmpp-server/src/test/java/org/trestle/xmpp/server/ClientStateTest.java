@@ -41,7 +41,7 @@ final class ClientStateTest {
         return Jid.of("room@cb1.trestle.test/" + name);
     }
 
-    private void says(String name, Presence.Type type, String status) {
+    private void sendPresence(String name, Presence.Type type, String status) {
         bridge.send(Presence.of(
                 type,
                 occupant(name),
@@ -73,20 +73,20 @@ final class ClientStateTest {
     }
 
     @Test
-    void presenceComesWithTheNextThatMattersAndOnlyTheLastOfEachSender() throws Exception {
+    void theLatestPresenceOfEachSenderIsSentWithTheNextImportantStanza() throws Exception {
         bob.nonza("inactive");
-        says("ann", Presence.Type.AVAILABLE, "1");
-        says("ben", Presence.Type.AVAILABLE, "2");
-        says("ann", Presence.Type.AVAILABLE, "3");
-        says("cid", Presence.Type.AVAILABLE, "4");
-        says("cid", Presence.Type.UNAVAILABLE, "5");
-        says("ben", Presence.Type.AVAILABLE, "6");
+        sendPresence("ann", Presence.Type.AVAILABLE, "1");
+        sendPresence("ben", Presence.Type.AVAILABLE, "2");
+        sendPresence("ann", Presence.Type.AVAILABLE, "3");
+        sendPresence("cid", Presence.Type.AVAILABLE, "4");
+        sendPresence("cid", Presence.Type.UNAVAILABLE, "5");
+        sendPresence("ben", Presence.Type.AVAILABLE, "6");
         hello();
         expectStatus("ann", "3");
         expectStatus("cid", "5");
         expectStatus("ben", "6");
         bob.expectMessage("hello");
-        says("ann", Presence.Type.AVAILABLE, "7");
+        sendPresence("ann", Presence.Type.AVAILABLE, "7");
         hello();
         expectStatus("ann", "7");
         bob.expectMessage("hello");
@@ -97,20 +97,20 @@ final class ClientStateTest {
     @Test
     void anActiveClientGetsAllAtOnceAndThenAsItComes() throws Exception {
         bob.nonza("inactive").nonza("inactive");
-        says("ann", Presence.Type.AVAILABLE, "1");
+        sendPresence("ann", Presence.Type.AVAILABLE, "1");
         hello();
         expectStatus("ann", "1");
         bob.expectMessage("hello");
         bob.nonza("active").nonza("active");
-        says("ann", Presence.Type.AVAILABLE, "2");
-        says("ann", Presence.Type.AVAILABLE, "3");
+        sendPresence("ann", Presence.Type.AVAILABLE, "2");
+        sendPresence("ann", Presence.Type.AVAILABLE, "3");
         state(Message.Type.CHAT, "composing");
         expectStatus("ann", "2");
         expectStatus("ann", "3");
         assertEquals("composing", bob.expect().children().get(0).name());
         bob.nonza("inactive");
-        says("ann", Presence.Type.AVAILABLE, "4");
-        says("ben", Presence.Type.AVAILABLE, "5");
+        sendPresence("ann", Presence.Type.AVAILABLE, "4");
+        sendPresence("ben", Presence.Type.AVAILABLE, "5");
         hello();
         expectStatus("ann", "4");
         expectStatus("ben", "5");
@@ -118,7 +118,7 @@ final class ClientStateTest {
     }
 
     @Test
-    void whatHasWaitedIsSentBeforeTheClientIsAnswered() throws Exception {
+    void queuedStanzasAreSentBeforeAResponse() throws Exception {
         // Presence from another resource of the account is delivered on this session's own event loop.
         bob.nonza("inactive");
         Peer other = cluster.node(1).client("bob", "other");
@@ -160,9 +160,9 @@ final class ClientStateTest {
     }
 
     @Test
-    void whatWantsAnAnswerDoesNotWait() throws Exception {
+    void errorsAndSubscriptionRequestsAreNotQueued() throws Exception {
         bob.nonza("inactive");
-        says("ann", Presence.Type.AVAILABLE, "1");
+        sendPresence("ann", Presence.Type.AVAILABLE, "1");
         bridge.send(Presence.of(Presence.Type.ERROR, occupant("room"), bob.jid));
         expectStatus("ann", "1");
         bob.expectPresence(Presence.Type.ERROR, occupant("room"));
@@ -172,17 +172,17 @@ final class ClientStateTest {
     }
 
     @Test
-    void whatWaitsIsBounded() throws Exception {
+    void theQueueIsBounded() throws Exception {
         bob.nonza("inactive");
         for (int i = 0; i <= 1_000; i++) {
-            says("n" + i, Presence.Type.AVAILABLE, "s" + i);
+            sendPresence("n" + i, Presence.Type.AVAILABLE, "s" + i);
         }
         for (int i = 0; i <= 1_000; i++) {
             expectStatus("n" + i, "s" + i);
         }
         String large = "x".repeat(100_000);
         for (int i = 0; i < 3; i++) {
-            says("n" + i, Presence.Type.AVAILABLE, large);
+            sendPresence("n" + i, Presence.Type.AVAILABLE, large);
         }
         for (int i = 0; i < 3; i++) {
             expectStatus("n" + i, large);
@@ -193,15 +193,15 @@ final class ClientStateTest {
     void aResumedStreamIsActive() throws Exception {
         String id = bob.enable(true, 0);
         bob.nonza("inactive");
-        says("ann", Presence.Type.AVAILABLE, "1");
+        sendPresence("ann", Presence.Type.AVAILABLE, "1");
         hello();
         expectStatus("ann", "1");
         bob.expectMessage("hello");
-        bob.breaks();
-        says("ann", Presence.Type.AVAILABLE, "2");
+        bob.breakConnection();
+        sendPresence("ann", Presence.Type.AVAILABLE, "2");
         Peer fresh = new Peer(cluster.loop(), BareJid.of("bob@trestle.test"));
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), fresh, id, 2));
-        says("ann", Presence.Type.AVAILABLE, "3");
+        sendPresence("ann", Presence.Type.AVAILABLE, "3");
         // The second presence was either queued or arrived after the resumption. In both cases it precedes the third.
         for (String status : new String[] {"2", "3"}) {
             Stanza stanza = fresh.expect();
@@ -210,8 +210,8 @@ final class ClientStateTest {
     }
 
     @Test
-    void onlyKnownElementsAreTaken() throws Exception {
-        assertFalse(bob.nonzaTaken(Element.of("sleeping", "urn:xmpp:csi:0").build()));
-        assertFalse(bob.nonzaTaken(Element.of("active", "urn:xmpp:other").build()));
+    void unknownElementsAreRejected() throws Exception {
+        assertFalse(bob.isNonzaHandled(Element.of("sleeping", "urn:xmpp:csi:0").build()));
+        assertFalse(bob.isNonzaHandled(Element.of("active", "urn:xmpp:other").build()));
     }
 }

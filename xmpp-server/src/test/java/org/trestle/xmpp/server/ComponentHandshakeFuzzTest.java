@@ -61,14 +61,14 @@ final class ComponentHandshakeFuzzTest {
                         new SystemTimers(loops.next()),
                         node.registry)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @AfterAll
     static void stop() throws Exception {
-        server.close().toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        server.close().toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         cluster.close();
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @FuzzTest(maxDuration = "60s")
@@ -77,11 +77,11 @@ final class ComponentHandshakeFuzzTest {
         String rest = input.length == 0 ? "" : new String(input, 1, input.length - 1, StandardCharsets.ISO_8859_1);
         InetSocketAddress address = server.components().get(0);
         try (Wire wire = new Wire(address)) {
-            wire.say("<stream:stream to='" + domain + "' xmlns='jabber:component:accept'"
+            wire.send("<stream:stream to='" + domain + "' xmlns='jabber:component:accept'"
                             + " xmlns:stream='http://etherx.jabber.org/streams'>")
                     .until("<stream:stream[^>]*>");
             // The suffix closes any open quotes and CDATA section, so the stream always ends.
-            String answer = wire.say(rest + "]]>'\"></stream:stream>")
+            String answer = wire.send(rest + "]]>'\"></stream:stream>")
                     .until("^(.*)</stream:stream>")
                     .group(1);
             assertFalse(answer.contains("<handshake/>"), answer);

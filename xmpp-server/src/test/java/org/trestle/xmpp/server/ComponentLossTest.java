@@ -24,7 +24,7 @@ final class ComponentLossTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(3).withHeirs();
+        cluster = new TestCluster(3).withReplication();
         cluster.timers.advance(SECOND); // After one tick, every node knows that all nodes send delivery receipts.
         alice = cluster.node(2).client("alice", "a");
     }
@@ -54,13 +54,13 @@ final class ComponentLossTest {
     }
 
     @Test
-    void whatANodeHadNotWrittenGoesToTheConnectionThatStandsBy() throws Exception {
+    void unwrittenStanzasOfALostNodeGoToTheStandbyConnection() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");
         write(alice, 1, 20);
         expect(active, 1, 20);
         cluster.settleAll();
-        active.sticks();
+        active.blockWrites();
         write(alice, 21, 30); // These reach the node.
         cluster.settleAll();
         cluster.cutOff(cluster.node(0));
@@ -85,8 +85,8 @@ final class ComponentLossTest {
 
     /** The bridge notices the failure first, and reconnects before the node is declared lost. */
     @Test
-    void whatIsNewWaitsBehindWhatMayHaveToBeSentAgain() throws Exception {
-        cluster.node(0).component("cb1").sticks();
+    void newStanzasWaitBehindUnconfirmedOnes() throws Exception {
+        cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
         cluster.settleAll();
         cluster.kill(cluster.node(0));
@@ -101,19 +101,19 @@ final class ComponentLossTest {
     }
 
     @Test
-    void whatAConnectionHadNotTakenGoesToTheNextOne() throws Exception {
+    void unwrittenStanzasGoToTheNextConnection() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");
         Peer here = cluster.node(0).component("cb2");
         write(alice, 1, 3);
         expect(active, 1, 3);
         cluster.settleAll();
-        active.sticks();
+        active.blockWrites();
         write(alice, 4, 30);
         cluster.settleAll();
         write(here, 101, 130);
         cluster.settleAll();
-        active.breaks();
+        active.breakConnection();
         write(alice, 31, 60);
         write(here, 131, 160);
         int next = 4;
@@ -133,10 +133,10 @@ final class ComponentLossTest {
 
     @Test
     void aCallBridgeThatComesBackInTimeMissesNothing() throws Exception {
-        Peer first = cluster.node(0).component("cb1").sticks();
+        Peer first = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
         cluster.settleAll();
-        first.breaks();
+        first.breakConnection();
         cluster.settleAll();
         write(alice, 4, 6);
         pass(8);
@@ -157,8 +157,8 @@ final class ComponentLossTest {
     }
 
     @Test
-    void whoWritesToACallBridgeThatDoesNotComeBackIsTold() throws Exception {
-        cluster.node(0).component("cb1").sticks();
+    void stanzasAreBouncedIfTheCallBridgeDoesNotReconnect() throws Exception {
+        cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
         cluster.settleAll();
         cluster.kill(cluster.node(0));
@@ -177,7 +177,7 @@ final class ComponentLossTest {
     /** The server does not wait for a component that has closed its stream gracefully. */
     @Test
     void aCallBridgeThatEndsItsStreamIsGoneAtOnce() throws Exception {
-        cluster.node(0).component("cb1").closes();
+        cluster.node(0).component("cb1").closeStream();
         cluster.settleAll();
         write(alice, 1, 1);
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, BRIDGE.toString());
@@ -196,16 +196,16 @@ final class ComponentLossTest {
     }
 
     @Test
-    void whatABridgeSaysAgainOverItsOtherConnectionArrivesOnce() throws Exception {
+    void stanzasResentOverAnotherConnectionArriveOnce() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");
         active.send(sequence("begin", "run", "0")).expectIq(Iq.Type.RESULT, "begin");
         active.chat(alice.jid, "1");
         active.send(sequence("one", "run", "1")).expectIq(Iq.Type.RESULT, "one");
-        cluster.node(0).unheard = true;
+        cluster.node(0).barriersBlocked = true;
         active.chat(alice.jid, "2");
         expect(alice, 1, 2);
-        cluster.node(0).swallows = frame -> true;
+        cluster.node(0).dropsFrames = frame -> true;
         active.chat(alice.jid, "3").send(sequence("three", "run", "3"));
         cluster.settle();
         active.expectNothing();
@@ -218,7 +218,7 @@ final class ComponentLossTest {
     }
 
     @Test
-    void theSequencesOfTwoBridgesAreTwoWhateverTheirNames() throws Exception {
+    void equallyNamedSequencesOfTwoBridgesAreIndependent() throws Exception {
         for (String name : List.of("cb1", "cb2")) {
             cluster.node(0).component(name).send(sequence("begin", "run", "0")).chat(alice.jid, name);
             alice.expectMessage(name);
@@ -226,13 +226,13 @@ final class ComponentLossTest {
     }
 
     @Test
-    void whatIsNoSequenceOrOneTooManyIsRefused() throws Exception {
+    void invalidOrExcessSequenceRequestsAreRefused() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         for (Iq wrong :
                 List.of(sequence("a", "", "0"), sequence("b", "run", "-1"), sequence("c", "run", "9".repeat(19)))) {
             bridge.send(wrong).expectError(Condition.BAD_REQUEST, TestCluster.DOMAIN);
         }
-        cluster.node(0).unheard = true;
+        cluster.node(0).barriersBlocked = true;
         for (int i = 1; i <= 65; i++) {
             bridge.send(sequence("r" + i, "run", "0"));
         }

@@ -17,7 +17,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.ComponentVerdict;
+import org.trestle.xmpp.stream.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.StreamError;
 
 final class ComponentsTest {
@@ -25,7 +25,7 @@ final class ComponentsTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(3).withHeirs();
+        cluster = new TestCluster(3).withReplication();
     }
 
     @AfterEach
@@ -34,8 +34,11 @@ final class ComponentsTest {
     }
 
     private StreamError.Condition refused(String domain, String secret) throws Exception {
-        ComponentVerdict verdict = new Peer(cluster.loop(), DomainJid.of(domain)).handshake(cluster.node(1), secret);
-        return assertInstanceOf(ComponentVerdict.Refused.class, verdict).error().condition();
+        ComponentHandshakeResult verdict =
+                new Peer(cluster.loop(), DomainJid.of(domain)).handshake(cluster.node(1), secret);
+        return assertInstanceOf(ComponentHandshakeResult.Refused.class, verdict)
+                .error()
+                .condition();
     }
 
     @Test
@@ -52,7 +55,7 @@ final class ComponentsTest {
     }
 
     @Test
-    void nobodyConnectsAsWhatIsNoCallBridge() throws Exception {
+    void unknownComponentsAreRefused() throws Exception {
         assertEquals(StreamError.Condition.NOT_AUTHORIZED, refused("cb9.trestle.test", "secret-of-cb1"));
         assertEquals(StreamError.Condition.HOST_UNKNOWN, refused("cb1.elsewhere.example", "secret-of-cb1"));
         assertEquals(StreamError.Condition.HOST_UNKNOWN, refused("trestle.test", "secret-of-cb1"));
@@ -113,15 +116,15 @@ final class ComponentsTest {
         first.message(Message.Type.CHAT, alice.jid.toString(), "from a standby");
         assertEquals(first.jid, alice.expectMessage("from a standby").from());
         first.expectNothing();
-        third.breaks();
+        third.breakConnection();
         alice.chat(second.jid, "to the next");
         second.expectMessage("to the next");
-        second.breaks();
+        second.breakConnection();
         alice.chat(second.jid, "to the last");
         first.expectMessage("to the last");
         cluster.settle(); // Each node starts its timeout when it learns of the loss.
         cluster.timers.advance(Duration.ofSeconds(11)); // After this, no node waits for the other two connections.
-        first.closes();
+        first.closeStream();
         cluster.settle();
         alice.chat(second.jid, "to nobody");
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, "cb1.trestle.test");
@@ -136,7 +139,7 @@ final class ComponentsTest {
         for (int i = 0; i < sent; i++) {
             alice.message(Message.Type.NORMAL, "cb1.trestle.test", Integer.toString(i));
             if (i == sent / 2) {
-                active.breaks();
+                active.breakConnection();
             }
         }
         alice.expectNothing();
@@ -163,7 +166,7 @@ final class ComponentsTest {
     }
 
     @Test
-    void whatHasNoReceiverIsForTheServer() throws Exception {
+    void aStanzaWithoutRecipientIsForTheServer() throws Exception {
         Peer bridge = cluster.node(0).component("cb1");
         bridge.send(Iq.of(
                 Iq.Type.GET,

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.Setup;
-import org.trestle.xmpp.feature.jitsi.Setups;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.LocalDomains;
@@ -40,7 +40,7 @@ final class Conference implements AutoCloseable {
     Conference(TestCluster cluster) throws Exception {
         this.cluster = cluster;
         setUp(cluster);
-        focus = helper(0, "focus");
+        focus = serviceAccount(0, "focus");
     }
 
     /** Configures the cluster as {@code xmpp jitsi enable} does. */
@@ -49,19 +49,19 @@ final class Conference implements AutoCloseable {
         for (String domain : List.of(DOMAIN, "auth." + DOMAIN)) {
             change.put(LocalDomains.TABLE, domain, domain.getBytes(StandardCharsets.UTF_8));
         }
-        Setups.put(change, Setup.of(DOMAIN, false));
+        JitsiInstallations.put(change, JitsiInstallation.of(DOMAIN, false));
         TestCluster.Node first = cluster.node(0);
-        first.tables.commit(change.build()).toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
-        first.tables.everywhere().toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        first.tables.commit(change.build()).toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        first.tables.awaitAppliedEverywhere().toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Logs in a Jitsi service account, such as the focus or a videobridge. */
-    Peer helper(int node, String name) throws Exception {
+    Peer serviceAccount(int node, String name) throws Exception {
         return Peer.bind(cluster.node(node), cluster.loop(), BareJid.of(name + "@auth." + DOMAIN), name);
     }
 
     /** Logs in an anonymous user whose browser has opened this meeting's page. */
-    Peer person(int node, String room) throws Exception {
+    Peer participant(int node, String room) throws Exception {
         BareJid anonymous = BareJid.of(UUID.randomUUID() + "@" + DOMAIN);
         return Peer.bind(cluster.node(node), cluster.loop(), anonymous, null, new WebQuery(room, "", "", ""));
     }
@@ -121,7 +121,7 @@ final class Conference implements AutoCloseable {
     }
 
     /** Sends a message from a participant to a Jitsi service. */
-    static Peer tell(Peer who, String service, Element element) {
+    static Peer sendToService(Peer who, String service, Element element) {
         return who.send(Message.of(Message.Type.NORMAL, null, Jid.of(service + "." + DOMAIN), element));
     }
 
@@ -146,7 +146,7 @@ final class Conference implements AutoCloseable {
      * Lets the focus make a participant a moderator. That participant's inbox is emptied; the others still have the
      * presence update to read.
      */
-    void moderates(Peer who, BareJid room) throws Exception {
+    void makeModerator(Peer who, BareJid room) throws Exception {
         Element item = Element.of("item", MUC + "#admin")
                 .attribute("affiliation", "owner")
                 .attribute("jid", String.valueOf(who.jid.bare()))

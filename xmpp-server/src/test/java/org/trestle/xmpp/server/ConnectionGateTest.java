@@ -24,13 +24,13 @@ final class ConnectionGateTest extends WebServers {
     private static final String BODY = "<body xmlns='http://jabber.org/protocol/httpbind' rid='1' ";
 
     private void awaitPorts() throws Exception {
-        servers.get(0).updatePorts().toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        servers.get(0).updatePorts().toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private int boshStatus(String attributes) throws Exception {
         return new BoshWire(port(0))
                 .post(BODY + attributes + "/>")
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS)
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .statusCode();
     }
 
@@ -64,9 +64,9 @@ final class ConnectionGateTest extends WebServers {
 
     @Test
     void aDrainingNodeRefusesUntilTheDrainIsCancelled() throws Exception {
-        servers.get(0).leave(EvacuationTest.OTHERS);
+        servers.get(0).drainNode(StreamDrainerTest.OTHERS);
         assertRefuses();
-        servers.get(0).leave(null);
+        servers.get(0).drainNode(null);
         assertAccepts();
     }
 
@@ -102,21 +102,21 @@ final class ConnectionGateTest extends WebServers {
 
     @Test
     void sessionsOfAllTransportsResumeElsewhereAfterADrain() throws Exception {
-        cluster.withHeirs();
+        cluster.withReplication();
         try (Wire tcp = Wire.client(clients(0), "alice", "tcp");
                 WebWire web = WebWire.client(port(0), "alice", "web")) {
             BoshWire bosh = BoshWire.client(port(0), "alice", "bosh");
             List<String> ids = List.of(
-                    tcp.say(ENABLE).until(ENABLED).group(1),
-                    web.say(ENABLE).until(ENABLED).group(1),
-                    bosh.until(bosh.say(ENABLE), "<enabled ").replaceAll(".*" + ENABLED + ".*", "$1"));
+                    tcp.send(ENABLE).until(ENABLED).group(1),
+                    web.send(ENABLE).until(ENABLED).group(1),
+                    bosh.until(bosh.send(ENABLE), "<enabled ").replaceAll(".*" + ENABLED + ".*", "$1"));
 
-            servers.get(0).leave(EvacuationTest.OTHERS);
+            servers.get(0).drainNode(StreamDrainerTest.OTHERS);
             assertEquals("", tcp.rest());
             for (String id : ids) {
                 try (Wire elsewhere = Wire.authenticated(clients(1), "alice")) {
                     elsewhere
-                            .say("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>")
+                            .send("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='0'/>")
                             .until("<resumed ");
                 }
             }
@@ -128,7 +128,7 @@ final class ConnectionGateTest extends WebServers {
         BoshWire bosh = BoshWire.client(port(0), "alice", "bosh");
         servers.get(0).handOver();
         assertRefuses();
-        bosh.until(bosh.say("<iq xmlns='jabber:client' type='get' id='p1'><ping xmlns='urn:xmpp:ping'/></iq>"), "p1");
+        bosh.until(bosh.send("<iq xmlns='jabber:client' type='get' id='p1'><ping xmlns='urn:xmpp:ping'/></iq>"), "p1");
     }
 
     @Test

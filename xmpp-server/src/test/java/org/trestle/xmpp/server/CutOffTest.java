@@ -33,7 +33,7 @@ final class CutOffTest {
                 .accounts
                 .add(BOB.toString(), "a password that is good", false)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         alice = cluster.node(0).client("alice", "a");
     }
 
@@ -107,7 +107,7 @@ final class CutOffTest {
     }
 
     @Test
-    void whatOtherResourcesHaveIsNotShownTwice() throws Exception {
+    void aMessageThatAnotherResourceReceivedIsNotRerouted() throws Exception {
         Peer lost = cluster.node(2).client("bob", "b").available(0);
         Peer phone = cluster.node(1).client("bob", "phone").available(0);
         phone.expectPresence(Presence.Type.AVAILABLE, lost.jid);
@@ -136,7 +136,7 @@ final class CutOffTest {
     }
 
     @Test
-    void requestsAndWhatIsForAComponentAreReturned() throws Exception {
+    void requestsAndComponentStanzasAreBounced() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b").available(0);
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");
@@ -162,7 +162,7 @@ final class CutOffTest {
     }
 
     @Test
-    void anAnswerIsSentAfterAComponentThatMoved() throws Exception {
+    void aResponseIsForwardedToAComponentThatMoved() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(2).component("cb1");
         active.send(ping(alice.jid, "asked").withFrom(active.jid));

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.item;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.item;
 
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -38,7 +38,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** A new account or call bridge inherits nothing from a deleted one of the same name. */
-final class DeletedAccountsTest extends RoomScene {
+final class DeletedAccountsTest extends RoomFixture {
     private static final String KIM = "kim@trestle.test";
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
@@ -50,7 +50,7 @@ final class DeletedAccountsTest extends RoomScene {
     /** The cleanup runs on node 1, and only when a test advances the timers. */
     @BeforeEach
     void startCleanup() throws Exception {
-        cluster.withHeirs();
+        cluster.withReplication();
         TestCluster.Node node = cluster.node(1);
         tables = node.tables;
         cleanup = new DeletedNameCleanup(node, cluster.timers, Runnable::run, node.registry);
@@ -69,7 +69,7 @@ final class DeletedAccountsTest extends RoomScene {
     }
 
     private static <T> T await(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private void awaitCleanup() throws Exception {
@@ -126,7 +126,7 @@ final class DeletedAccountsTest extends RoomScene {
     @Test
     void anotherNodeRemovesTheAffiliationsOfAnExpiredGuest() throws Exception {
         affiliate(KIM, "member");
-        await(accounts.endAt(KIM, cluster.timers.now().plusSeconds(1)));
+        await(accounts.expireAt(KIM, cluster.timers.now().plusSeconds(1)));
 
         cluster.timers.advance(Duration.ofSeconds(5));
         awaitCleanup();

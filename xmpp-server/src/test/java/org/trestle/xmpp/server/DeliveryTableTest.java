@@ -53,7 +53,7 @@ final class DeliveryTableTest {
                         .accounts
                         .add(BOB, "a password that is good", false)
                         .toCompletableFuture()
-                        .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                        .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
             }
             Map<String, Peer> bobs = bobs(cluster, resources);
             Peer alice = cluster.node(0).client("alice", "a");

@@ -29,13 +29,13 @@ final class DiscoTest {
 
     private TestCluster cluster;
     private Peer alice;
-    private Asking asks;
+    private IqRequester asks;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
         alice = cluster.node(0).client("alice", "a");
-        asks = new Asking(alice);
+        asks = new IqRequester(alice);
     }
 
     @AfterEach
@@ -72,7 +72,7 @@ final class DiscoTest {
     }
 
     @Test
-    void theServerSaysWhatItIsAndCanDo() throws Exception {
+    void theServerReportsItsIdentityAndFeatures() throws Exception {
         Element info = asks.get(SERVER, INFO);
         Element identity = Objects.requireNonNull(info.firstChild());
         assertEquals("server", identity.attribute("category"));
@@ -89,7 +89,7 @@ final class DiscoTest {
     }
 
     @Test
-    void theServerTellsItsNameAndVersion() throws Exception {
+    void theServerReportsItsNameAndVersion() throws Exception {
         Element version = asks.get(SERVER, "<query xmlns='jabber:iq:version'/>");
         assertEquals(
                 List.of("Trestle", "test"),
@@ -112,7 +112,7 @@ final class DiscoTest {
     }
 
     @Test
-    void anAccountSaysWhatItIsToItsOwn() throws Exception {
+    void anAccountCanDiscoverItself() throws Exception {
         alice.available(0);
         Element info = asks.get(ALICE, INFO);
         assertEquals("registered", Objects.requireNonNull(info.firstChild()).attribute("type"));
@@ -123,7 +123,7 @@ final class DiscoTest {
     }
 
     @Test
-    void toOthersAnAccountIsAsOneThatDoesNotExist() throws Exception {
+    void anAccountAppearsNonexistentToOthers() throws Exception {
         asks.refused(Iq.Type.GET, "bob@" + SERVER, INFO, Condition.SERVICE_UNAVAILABLE);
         cluster.node(1).client("bob", "b").available(0);
         asks.refused(Iq.Type.GET, "bob@" + SERVER, INFO, Condition.SERVICE_UNAVAILABLE);
@@ -131,7 +131,7 @@ final class DiscoTest {
     }
 
     @Test
-    void theHashInTheStreamFeaturesIsThatOfWhatTheServerSays() throws Exception {
+    void theCapsHashMatchesTheDiscoInfo() throws Exception {
         Element caps = caps();
         assertEquals("sha-1", caps.attribute("hash"));
         String node = caps.attribute("node") + "#" + caps.attribute("ver");

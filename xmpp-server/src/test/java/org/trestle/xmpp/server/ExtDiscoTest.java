@@ -133,7 +133,7 @@ final class ExtDiscoTest {
     }
 
     @Test
-    void whoAskedIsToldWhatComesAndGoes() throws Exception {
+    void requestersGetPushesForAddedAndRemovedServices() throws Exception {
         Peer alice = cluster.node(0).client("alice", "tablet");
         Peer bob = cluster.node(0).client("bob", "phone");
         alice.send(request("1", services()));
@@ -150,7 +150,7 @@ final class ExtDiscoTest {
     }
 
     @Test
-    void otherCredentialsAreToldAsAModification() throws Exception {
+    void newCredentialsArePushedAsAModification() throws Exception {
         Peer alice = cluster.node(0).client("alice", "tablet");
         alice.send(request("1", services()));
         alice.expectIq(Iq.Type.RESULT, "1");
@@ -161,11 +161,11 @@ final class ExtDiscoTest {
     }
 
     @Test
-    void whoHasGoneIsForgotten() throws Exception {
+    void anEndedSessionGetsNoPushes() throws Exception {
         Peer alice = cluster.node(0).client("alice", "tablet");
         alice.send(request("1", services()));
         alice.expectIq(Iq.Type.RESULT, "1");
-        alice.breaks();
+        alice.breakConnection();
         cluster.services.are(OTHER);
         cluster.timers.advance(Duration.ofSeconds(1));
         Peer again = cluster.node(0).client("alice", "tablet");

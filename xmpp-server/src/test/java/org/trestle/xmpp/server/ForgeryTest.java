@@ -1,8 +1,8 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.in;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.in;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 
 /** No sender can add an element that recipients attribute to the server or the room. Each forgery contains "forged". */
-final class ForgeryTest extends RoomScene {
+final class ForgeryTest extends RoomFixture {
     private static final List<String> IN_ROOMS = List.of(
             "<x xmlns='http://jabber.org/protocol/muc#user'><item jid='forged'/></x>",
             "<u:item xmlns:u='http://jabber.org/protocol/muc&#35;user' jid='forged'/>",
@@ -74,7 +74,7 @@ final class ForgeryTest extends RoomScene {
     @Test
     void aMeetingRemovesWhatJitsiReadsByName() throws Exception {
         Conference meet = new Conference(cluster);
-        Peer eve = meet.person(1, "standup");
+        Peer eve = meet.participant(1, "standup");
         meet.meet("standup", eve);
         String room = Conference.room("standup").toString();
         String inPresence = everywhere(

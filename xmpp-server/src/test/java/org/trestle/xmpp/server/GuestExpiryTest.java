@@ -39,8 +39,8 @@ final class GuestExpiryTest {
 
     private void guest(String jid, Duration life) throws Exception {
         TestCluster.Node node = cluster.node(0);
-        got(node.accounts.addGuest(jid, "one", cluster.timers.now().plus(life)));
-        got(node.tables.commit(
+        await(node.accounts.addGuest(jid, "one", cluster.timers.now().plus(life)));
+        await(node.tables.commit(
                 Change.of().put("of-account.blocking", jid + "/1", new byte[1]).build()));
     }
 
@@ -63,12 +63,12 @@ final class GuestExpiryTest {
     }
 
     @Test
-    void whatALostLeaderLeavesTheOthersRemove() throws Exception {
+    void followersRemoveExpiredGuestsIfTheLeaderFails() throws Exception {
         cluster.node(0).leads = true;
         cluster.kill(cluster.node(0));
         cluster.timers.advance(HOUR);
         assertTrue(cluster.node(1).accounts.exists(GUEST), "the others give the leader a moment");
-        cluster.timers.advance(GuestExpiry.PATIENCE);
+        cluster.timers.advance(GuestExpiry.FOLLOWER_DELAY);
         assertFalse(cluster.node(1).accounts.exists(GUEST));
         assertFalse(cluster.node(2).accounts.exists(GUEST));
         cluster.log().cut(cluster.node(0).id, false);
@@ -76,7 +76,7 @@ final class GuestExpiryTest {
     }
 
     @Test
-    void theNextLeaderGoesOn() throws Exception {
+    void theNextLeaderContinuesTheExpiry() throws Exception {
         cluster.node(0).leads = true;
         cluster.node(0).serve(false);
         cluster.timers.advance(HOUR);
@@ -86,7 +86,7 @@ final class GuestExpiryTest {
     }
 
     @Test
-    void whoseTimePassedWhileNoNodeServedGoesWhenOneServesAgain() throws Exception {
+    void aGuestThatExpiredDuringAnOutageIsRemovedAfterIt() throws Exception {
         cluster.nodes.forEach(node -> node.serve(false));
         cluster.timers.advance(HOUR.multipliedBy(3));
         assertTrue(cluster.node(0).accounts.exists(GUEST));
@@ -109,25 +109,25 @@ final class GuestExpiryTest {
     }
 
     @Test
-    void theLeaderSweepsUpWhatWasWrittenTooLate() throws Exception {
+    void theLeaderRemovesOrphanedRows() throws Exception {
         CompletableFuture<Void> gone = new CompletableFuture<>();
         cluster.node(2).tables.watch("of-account.other-form", (before, after) -> {
             if (after == null) {
                 gone.complete(null);
             }
         });
-        got(cluster.node(0)
+        await(cluster.node(0)
                 .tables
                 .commit(Change.of()
                         .put("of-account.other-form", "former@" + TestCluster.DOMAIN, new byte[1])
                         .build()));
         cluster.node(1).leads = true;
-        cluster.timers.advance(GuestExpiry.SWEEP);
-        got(gone);
+        cluster.timers.advance(GuestExpiry.SWEEP_INTERVAL);
+        await(gone);
         assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size(), "of a guest who is still there");
     }
 
-    private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    private static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

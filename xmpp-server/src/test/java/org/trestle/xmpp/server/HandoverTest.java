@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -24,12 +24,12 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stream.StreamError;
 
 /** Resumable sessions survive the drain and the shutdown of their node. */
-final class HandoverTest extends ThreeHeirs {
+final class HandoverTest extends ReplicatedClusterFixture {
     private static final Duration STEP = Duration.ofMillis(100);
     private static final int MAX_STEPS = 300;
 
-    private Evacuation evacuation(int node) {
-        return cluster.node(node).core.evacuation();
+    private StreamDrainer evacuation(int node) {
+        return cluster.node(node).core.drainer();
     }
 
     private void until(BooleanSupplier condition) throws Exception {
@@ -42,8 +42,8 @@ final class HandoverTest extends ThreeHeirs {
     }
 
     private void drain(int node) throws Exception {
-        evacuation(node).drainNode(EvacuationTest.OTHERS);
-        until(() -> cluster.node(node).core.remaining().equals(Remaining.NOTHING));
+        evacuation(node).drainNode(StreamDrainerTest.OTHERS);
+        until(() -> cluster.node(node).core.remaining().equals(DrainProgress.NOTHING));
     }
 
     private void shutDown(int node) throws Exception {
@@ -57,13 +57,13 @@ final class HandoverTest extends ThreeHeirs {
 
     private void enterRoom() throws Exception {
         for (Peer peer : new Peer[] {bob, alice}) {
-            RoomPeople.enter(peer, peer.jid.local());
+            RoomClients.enter(peer, peer.jid.local());
             cluster.settle();
             while (!(peer.expect() instanceof Message)) {
                 // The subject follows the occupants' presence.
             }
             if (peer == bob) {
-                RoomPeople.configure(bob);
+                RoomClients.configure(bob);
             }
         }
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
@@ -76,14 +76,14 @@ final class HandoverTest extends ThreeHeirs {
         bob.chat(alice.jid, "received");
         alice.expectMessage("received");
 
-        evacuation(0).drainNode(EvacuationTest.OTHERS);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
         assertNull(alice.ended(), "a stream error makes clients forget their resumption ID");
         bob.message(Message.Type.GROUPCHAT, ROOM, "meanwhile");
         bob.expectMessage("meanwhile");
 
         Peer resumed = resumed(alice, 2, id, 1, 0);
         resumed.expectMessage("meanwhile");
-        until(() -> cluster.node(0).core.remaining().equals(Remaining.NOTHING));
+        until(() -> cluster.node(0).core.remaining().equals(DrainProgress.NOTHING));
         resumed.expectNothing();
         bob.expectNothing();
     }
@@ -94,11 +94,11 @@ final class HandoverTest extends ThreeHeirs {
         String id = enabled(alice);
         alice.chat(bob.jid, "sent");
         bob.expectMessage("sent");
-        alice.breaks();
+        alice.breakConnection();
         bob.chat(alice.jid, "before");
         drain(0);
         assertNotEquals(cluster.node(0).id, ofAlice().node());
-        loses(0);
+        loseNode(0);
         bob.message(Message.Type.GROUPCHAT, ROOM, "after");
         bob.expectMessage("after");
 
@@ -112,12 +112,12 @@ final class HandoverTest extends ThreeHeirs {
     @Test
     void aSessionSurvivesTheDrainOfEveryNodeWhileItsClientIsAway() throws Exception {
         String id = enabled(alice);
-        bob.closes();
+        bob.closeStream();
         for (int node = 0; node < 3; node++) {
             Peer sender = cluster.node((node + 1) % 3).client("carol", "c");
             sender.chat(alice.jid, "round " + node);
             cluster.settle();
-            sender.closes();
+            sender.closeStream();
             drain(node);
             assertNotEquals(cluster.node(node).id, ofAlice().node());
             evacuation(node).drainNode(null);
@@ -131,17 +131,17 @@ final class HandoverTest extends ThreeHeirs {
 
     @Test
     void aDrainIsNotFinishedWhileAnotherNodeLacksANewStandby() throws Exception {
-        bob.closes();
+        bob.closeStream();
         enabled(alice);
-        cluster.node(0).unconfirmed = true;
-        evacuation(1).drainNode(EvacuationTest.OTHERS);
+        cluster.node(0).standbyAcksBlocked = true;
+        evacuation(1).drainNode(StreamDrainerTest.OTHERS);
         cluster.settle();
-        assertEquals(new Remaining(0, 0, null, true), cluster.node(1).core.remaining());
+        assertEquals(new DrainProgress(0, 0, null, true), cluster.node(1).core.remaining());
     }
 
     @Test
     void aNodeWhoseStandbyWasDrainedMayThenCrash() throws Exception {
-        bob.closes();
+        bob.closeStream();
         String id = enabled(alice);
         drain(1);
         cluster.kill(cluster.node(1));
@@ -155,10 +155,10 @@ final class HandoverTest extends ThreeHeirs {
     void aStandbyThatStopsPassesOnTheSessionsOfALostNode() throws Exception {
         String id = enabled(alice);
         bob.chat(alice.jid, "unacknowledged");
-        loses(0);
+        loseNode(0);
         assertTrue(ofAlice().waiting());
         shutDown(1);
-        loses(1);
+        loseNode(1);
         resumed(alice, 2, id, 0, 0).expectMessage("unacknowledged");
     }
 
@@ -184,7 +184,7 @@ final class HandoverTest extends ThreeHeirs {
     @Test
     void afterACancelledDrainTheClientResumesAtTheSameNode() throws Exception {
         String id = enabled(alice);
-        evacuation(0).drainNode(EvacuationTest.OTHERS);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
         assertFalse(evacuation(0).acceptsClients() || evacuation(0).acceptsComponents());
         assertNull(alice.ended());
         evacuation(0).drainNode(null);
@@ -214,9 +214,9 @@ final class HandoverTest extends ThreeHeirs {
     @Test
     void theLastNodeKeepsItsSessionsUnlessAHostIsNamed() throws Exception {
         enabled(alice);
-        loses(1);
-        loses(2);
-        evacuation(0).drainNode(EvacuationTest.OTHERS);
+        loseNode(1);
+        loseNode(2);
+        evacuation(0).drainNode(StreamDrainerTest.OTHERS);
         cluster.timers.advance(Duration.ofSeconds(10));
         cluster.settle();
         assertFalse(alice.isEnded());
@@ -232,28 +232,28 @@ final class HandoverTest extends ThreeHeirs {
 
     @Test
     void inAClusterOfMixedReleasesTheStandbyTakesOverDetachedSessions() throws Exception {
-        byte[] level = Integer.toString(Cluster.LASTING_HEIRS).getBytes(StandardCharsets.US_ASCII);
+        byte[] level = Integer.toString(Cluster.LEVEL_DURABLE_STANDBY).getBytes(StandardCharsets.US_ASCII);
         cluster.node(2)
                 .tables
                 .commit(Change.of()
                         .put("cluster", "level/" + cluster.node(2).id, level)
                         .build())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         String id = enabled(alice);
         drain(0);
         assertNull(alice.ended());
         assertEquals(cluster.node(0).id, ofAlice().node());
         bob.chat(alice.jid, "meanwhile");
-        loses(0);
+        loseNode(0);
         resumed(alice, 2, id, 0, 0).expectMessage("meanwhile");
     }
 
     @Test
     void aFencedNodeWithoutAStandbySendsNoStreamError() throws Exception {
         enabled(alice);
-        loses(1);
-        loses(2);
+        loseNode(1);
+        loseNode(2);
         cluster.node(0).serve(false);
         assertNull(alice.ended());
     }

@@ -9,13 +9,13 @@ import static org.trestle.xmpp.server.Conference.item;
 import static org.trestle.xmpp.server.Conference.nick;
 import static org.trestle.xmpp.server.Conference.present;
 import static org.trestle.xmpp.server.Conference.room;
-import static org.trestle.xmpp.server.RoomScene.ask;
-import static org.trestle.xmpp.server.RoomScene.assertDone;
-import static org.trestle.xmpp.server.RoomScene.assertHas;
-import static org.trestle.xmpp.server.RoomScene.assertLacks;
-import static org.trestle.xmpp.server.RoomScene.assertRefused;
-import static org.trestle.xmpp.server.RoomScene.last;
-import static org.trestle.xmpp.server.RoomScene.reads;
+import static org.trestle.xmpp.server.RoomFixture.ask;
+import static org.trestle.xmpp.server.RoomFixture.assertDone;
+import static org.trestle.xmpp.server.RoomFixture.assertHas;
+import static org.trestle.xmpp.server.RoomFixture.assertLacks;
+import static org.trestle.xmpp.server.RoomFixture.assertRefused;
+import static org.trestle.xmpp.server.RoomFixture.last;
+import static org.trestle.xmpp.server.RoomFixture.reads;
 
 import java.time.Duration;
 import java.util.List;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.jitsi.Setup;
-import org.trestle.xmpp.feature.jitsi.Setups;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.jitsi.token.Tokens;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -57,9 +57,10 @@ final class JitsiAccessTest {
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(3).withHeirs();
+        cluster = new TestCluster(3).withReplication();
         meet = new Conference(cluster);
-        commit(Setups.put(Change.of().put(LocalDomains.TABLE, OTHER, new byte[1]), Setup.of(OTHER, false)));
+        commit(JitsiInstallations.put(
+                Change.of().put(LocalDomains.TABLE, OTHER, new byte[1]), JitsiInstallation.of(OTHER, false)));
         meet.meet("board");
         meet.meet("standup");
     }
@@ -75,8 +76,8 @@ final class JitsiAccessTest {
     }
 
     private void requireTokens(boolean guests) throws Exception {
-        commit(TokenTerms.put(
-                Change.of(), DOMAIN, new TokenTerms("desk", TokenTerms.Proof.SECRET, "s", guests, false)));
+        commit(TokenSettings.put(
+                Change.of(), DOMAIN, new TokenSettings("desk", TokenSettings.KeyType.SECRET, "s", guests, false)));
     }
 
     private Peer moderator(String domain, String room) throws Exception {
@@ -90,7 +91,7 @@ final class JitsiAccessTest {
     }
 
     private void openLobby() throws Exception {
-        String form = "<x xmlns='jabber:x:data' type='submit'>" + RoomPeople.field("membersonly", "1") + "</x>";
+        String form = "<x xmlns='jabber:x:data' type='submit'>" + RoomClients.field("membersonly", "1") + "</x>";
         assertDone(last(ask(
                 meet.focus,
                 Iq.Type.SET,
@@ -103,7 +104,7 @@ final class JitsiAccessTest {
         requireTokens(false);
         openLobby();
         for (Peer outsider :
-                List.of(moderator(OTHER, "*"), cluster.node(1).client("bob", "desk"), meet.person(1, "board"))) {
+                List.of(moderator(OTHER, "*"), cluster.node(1).client("bob", "desk"), meet.participant(1, "board"))) {
             for (BareJid room : List.of(
                     room("standup"),
                     LOBBY,
@@ -144,15 +145,15 @@ final class JitsiAccessTest {
         Peer ann = moderator(DOMAIN, "board");
         join(ann, room("board"));
         String end = "<end_conference room='" + room("board") + "'/>";
-        RoomScene.sends(ann, Message.Type.NORMAL, "endconference." + OTHER, end);
+        RoomFixture.sends(ann, Message.Type.NORMAL, "endconference." + OTHER, end);
         assertRefused(
                 Condition.NOT_ACCEPTABLE,
-                last(RoomScene.upTo(ann, each -> each.isError() || each instanceof Presence)));
+                last(RoomFixture.upTo(ann, each -> each.isError() || each instanceof Presence)));
     }
 
     @Test
     void aCallContinuesWhenTokensAreEnabled() throws Exception {
-        Peer early = meet.person(1, "board");
+        Peer early = meet.participant(1, "board");
         join(early, room("board"));
         requireTokens(false);
         early.send(Iq.of(Iq.Type.GET, null, Jid.of(room("board") + "/focus"), "q", Element.parse(PING)));
@@ -186,9 +187,9 @@ final class JitsiAccessTest {
 
     @Test
     void anAnonymousUserIsDiscoveredAsAnonymous() throws Exception {
-        Peer guest = meet.person(1, "board");
+        Peer guest = meet.participant(1, "board");
         assertHas(
                 "type='anonymous'",
-                last(ask(guest, Iq.Type.GET, guest.jid.bare().toString(), RoomScene.INFO)));
+                last(ask(guest, Iq.Type.GET, guest.jid.bare().toString(), RoomFixture.INFO)));
     }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.trestle.xmpp.server.Conference.enter;
 import static org.trestle.xmpp.server.Conference.json;
 import static org.trestle.xmpp.server.Conference.nick;
-import static org.trestle.xmpp.server.Conference.tell;
+import static org.trestle.xmpp.server.Conference.sendToService;
 import static org.trestle.xmpp.server.Conference.until;
 import static org.trestle.xmpp.server.Conference.user;
 
@@ -39,11 +39,11 @@ final class JitsiAvModerationTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
-        carol = meet.person(2, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
+        carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
         bob.drained();
         carol.drained();
     }
@@ -72,14 +72,14 @@ final class JitsiAvModerationTest {
     }
 
     @Test
-    void onlyThoseOnTheListUnmuteThemselvesAlsoAfterANodeHasDied() throws Exception {
-        tell(alice, SERVICE, moderation("enable", "true", "audio"));
+    void approvalListSurvivesANodeFailure() throws Exception {
+        sendToService(alice, SERVICE, moderation("enable", "true", "audio"));
         for (Peer each : List.of(bob, carol, meet.focus)) {
-            Map<String, Object> told = json(each, SERVICE);
-            assertEquals(true, told.get("enabled"));
-            assertEquals("audio", told.get("mediaType"));
-            assertEquals(ROOM.toString(), told.get("room"));
-            assertEquals(at(alice), told.get("actor"));
+            Map<String, Object> received = json(each, SERVICE);
+            assertEquals(true, received.get("enabled"));
+            assertEquals("audio", received.get("mediaType"));
+            assertEquals(ROOM.toString(), received.get("room"));
+            assertEquals(at(alice), received.get("actor"));
         }
         assertEquals(
                 Map.of("audio", List.of(at(alice))),
@@ -89,40 +89,40 @@ final class JitsiAvModerationTest {
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         meet.cluster.timers.advance(Duration.ofSeconds(2));
-        tell(alice, SERVICE, moderation("jidToWhitelist", at(bob), "audio"));
+        sendToService(alice, SERVICE, moderation("jidToWhitelist", at(bob), "audio"));
         assertEquals(true, json(bob, SERVICE).get("approved"));
         assertEquals(
                 Map.of("audio", List.of(at(alice), at(bob))),
                 json(meet.focus, SERVICE).get("whitelists"));
-        tell(alice, SERVICE, moderation("jidToBlacklist", at(bob), "audio"));
+        sendToService(alice, SERVICE, moderation("jidToBlacklist", at(bob), "audio"));
         assertEquals(true, json(bob, SERVICE).get("removed"));
         Map<String, Object> less = json(meet.focus, SERVICE);
         assertEquals(true, less.get("removed"));
         assertEquals(Map.of("audio", List.of(at(alice))), less.get("whitelists"));
 
-        tell(alice, SERVICE, moderation("enable", "false", "audio"));
+        sendToService(alice, SERVICE, moderation("enable", "false", "audio"));
         assertEquals(false, json(bob, SERVICE).get("enabled"));
     }
 
     @Test
-    void whoComesLaterKnowsAndStartsMuted() throws Exception {
-        tell(alice, SERVICE, moderation("enable", "true", "audio"));
+    void lateJoinerReceivesTheStateAndStartsMuted() throws Exception {
+        sendToService(alice, SERVICE, moderation("enable", "true", "audio"));
         assertEquals(Map.of("audio", true), startMuted(bob));
-        Peer dave = meet.person(1, "standup");
+        Peer dave = meet.participant(1, "standup");
         enter(dave, ROOM, nick(dave));
         until(dave, at(dave)); // The client listens from this point on.
-        Map<String, Object> told = json(dave, SERVICE);
-        assertEquals(true, told.get("enabled"));
-        tell(alice, SERVICE, moderation("enable", "false", "audio"));
+        Map<String, Object> received = json(dave, SERVICE);
+        assertEquals(true, received.get("enabled"));
+        sendToService(alice, SERVICE, moderation("enable", "false", "audio"));
         assertEquals(Map.of("audio", false), startMuted(bob));
     }
 
     @Test
-    void whoBecomesAModeratorIsOnTheList() throws Exception {
-        tell(alice, SERVICE, moderation("enable", "true", "video"));
+    void newModeratorIsApproved() throws Exception {
+        sendToService(alice, SERVICE, moderation("enable", "true", "video"));
         json(meet.focus, SERVICE);
         json(meet.focus, SERVICE);
-        meet.moderates(bob, ROOM);
+        meet.makeModerator(bob, ROOM);
         meet.cluster.timers.advance(Duration.ofSeconds(1));
         assertEquals(
                 Map.of("video", List.of(at(alice), at(bob))),
@@ -130,26 +130,27 @@ final class JitsiAvModerationTest {
     }
 
     @Test
-    void aModeratorAsksSomebodyToUnmuteHimself() throws Exception {
-        tell(alice, SERVICE, moderation("jidToWhitelist", at(carol), "audio"));
-        Map<String, Object> told = json(carol, SERVICE);
-        assertEquals(true, told.get("approved"));
-        assertEquals(at(alice), told.get("from"));
+    void moderatorAsksAParticipantToUnmute() throws Exception {
+        sendToService(alice, SERVICE, moderation("jidToWhitelist", at(carol), "audio"));
+        Map<String, Object> received = json(carol, SERVICE);
+        assertEquals(true, received.get("approved"));
+        assertEquals(at(alice), received.get("from"));
     }
 
     @Test
-    void whatIsNotUnderstoodOrNotAllowedIsRefused() throws Exception {
-        tell(bob, SERVICE, moderation("enable", "true", "audio")).expectError(Condition.FORBIDDEN, ADDRESS);
-        tell(alice, SERVICE, moderation("enable", "true", "smell")).expectError(Condition.BAD_REQUEST, ADDRESS);
-        tell(alice, SERVICE, moderation("jidToWhitelist", ROOM + "/nobody", "audio"))
+    void refusesInvalidAndForbiddenRequests() throws Exception {
+        sendToService(bob, SERVICE, moderation("enable", "true", "audio")).expectError(Condition.FORBIDDEN, ADDRESS);
+        sendToService(alice, SERVICE, moderation("enable", "true", "smell"))
+                .expectError(Condition.BAD_REQUEST, ADDRESS);
+        sendToService(alice, SERVICE, moderation("jidToWhitelist", ROOM + "/nobody", "audio"))
                 .expectError(Condition.ITEM_NOT_FOUND, ADDRESS);
         Element end = Element.of("end_conference", Namespaces.CLIENT).build();
-        tell(bob, "endconference", end).expectError(Condition.FORBIDDEN, "endconference." + Conference.DOMAIN);
+        sendToService(bob, "endconference", end).expectError(Condition.FORBIDDEN, "endconference." + Conference.DOMAIN);
     }
 
     @Test
     void aModeratorEndsTheMeetingForAll() throws Exception {
-        tell(
+        sendToService(
                 alice,
                 "endconference",
                 Element.of("end_conference", Namespaces.CLIENT).build());

@@ -8,7 +8,7 @@ import static org.trestle.xmpp.server.Conference.item;
 import static org.trestle.xmpp.server.Conference.json;
 import static org.trestle.xmpp.server.Conference.nick;
 import static org.trestle.xmpp.server.Conference.present;
-import static org.trestle.xmpp.server.Conference.tell;
+import static org.trestle.xmpp.server.Conference.sendToService;
 import static org.trestle.xmpp.server.Conference.until;
 import static org.trestle.xmpp.server.Conference.user;
 
@@ -42,11 +42,11 @@ final class JitsiBreakoutTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
-        carol = meet.person(2, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
+        carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
         bob.drained();
         carol.drained();
     }
@@ -84,7 +84,7 @@ final class JitsiBreakoutTest {
 
     /** Adds a breakout room and lets the focus create it. */
     private BareJid opened(String name) throws Exception {
-        tell(alice, SERVICE, action("add", "subject", name));
+        sendToService(alice, SERVICE, action("add", "subject", name));
         Map<?, ?> room = other(rooms(alice));
         assertEquals(name, room.get("name"));
         BareJid jid = BareJid.of(String.valueOf(room.get("jid")));
@@ -104,9 +104,12 @@ final class JitsiBreakoutTest {
     }
 
     @Test
-    void peopleMoveAndAllKnowWhoIsWhereAlsoAfterANodeHasDied() throws Exception {
+    void participantListsFollowMovesAndANodeFailure() throws Exception {
         BareJid room = opened("Group 1");
-        tell(alice, SERVICE, action("move-to-room", "participantJid", bob.jid.toString(), "roomJid", room.toString()));
+        sendToService(
+                alice,
+                SERVICE,
+                action("move-to-room", "participantJid", bob.jid.toString(), "roomJid", room.toString()));
         Map<String, Object> asked = json(bob, SERVICE);
         assertEquals("features/breakout-rooms/move-to-room", asked.get("event"));
         assertEquals(room.toString(), asked.get("roomJid"));
@@ -127,7 +130,7 @@ final class JitsiBreakoutTest {
         assertEquals(Map.of(), ((Map<?, ?>) now.get("standup")).get("participants"));
         assertEquals(2, ((Map<?, ?>) other(now).get("participants")).size());
 
-        tell(alice, SERVICE, action("remove", "breakoutRoomJid", room.toString()));
+        sendToService(alice, SERVICE, action("remove", "breakoutRoomJid", room.toString()));
         for (Peer each : List.of(alice, bob)) {
             Element destroy = user(present(each, room + "/" + nick(each))).child("destroy", Conference.MUC + "#user");
             assertNotNull(destroy);
@@ -138,7 +141,7 @@ final class JitsiBreakoutTest {
     }
 
     @Test
-    void aBreakoutRoomSaysWhereItBelongsAndHasANewName() throws Exception {
+    void breakoutRoomNamesItsMainRoomAndCanBeRenamed() throws Exception {
         BareJid room = opened("Group 1");
         meet.focus.send(Iq.of(
                 Iq.Type.GET,
@@ -149,17 +152,17 @@ final class JitsiBreakoutTest {
         String form = meet.focus.expectIq(Iq.Type.RESULT, "form").content().xml();
         assertTrue(form.matches("(?s).*var='muc#roominfo_isbreakout'[^/]*<value>true</value>.*"), form);
         assertTrue(form.contains("<value>" + ROOM + "</value>"), form);
-        tell(alice, SERVICE, action("rename", "breakoutRoomJid", room.toString(), "subject", "Tea"));
+        sendToService(alice, SERVICE, action("rename", "breakoutRoomJid", room.toString(), "subject", "Tea"));
         assertEquals("Tea", other(rooms(alice)).get("name"));
     }
 
     @Test
-    void theNameOfABreakoutRoomIsWhatItIsAbout() throws Exception {
+    void breakoutRoomNameIsItsSubject() throws Exception {
         BareJid room = opened("Group 1");
         leaves(bob, ROOM);
         enter(bob, room, nick(bob));
         assertEquals("Group 1", subject(bob));
-        tell(alice, SERVICE, action("rename", "breakoutRoomJid", room.toString(), "subject", "Tea"));
+        sendToService(alice, SERVICE, action("rename", "breakoutRoomJid", room.toString(), "subject", "Tea"));
         assertEquals("Tea", subject(bob));
     }
 
@@ -203,7 +206,7 @@ final class JitsiBreakoutTest {
         leaves(bob, ROOM);
         enter(bob, room, nick(bob));
         until(bob, room + "/" + nick(bob));
-        tell(
+        sendToService(
                 alice,
                 "endconference",
                 Element.of("end_conference", Namespaces.CLIENT).build());
@@ -215,15 +218,16 @@ final class JitsiBreakoutTest {
     }
 
     @Test
-    void whatIsNotUnderstoodOrNotAllowedIsRefused() throws Exception {
+    void refusesInvalidAndForbiddenRequests() throws Exception {
         BareJid room = opened("Group 1");
-        tell(bob, SERVICE, action("add")).expectError(Condition.FORBIDDEN, ADDRESS);
-        tell(alice, SERVICE, action("burn")).expectError(Condition.BAD_REQUEST, ADDRESS);
-        tell(alice, SERVICE, action("remove", "breakoutRoomJid", ROOM.toString()))
+        sendToService(bob, SERVICE, action("add")).expectError(Condition.FORBIDDEN, ADDRESS);
+        sendToService(alice, SERVICE, action("burn")).expectError(Condition.BAD_REQUEST, ADDRESS);
+        sendToService(alice, SERVICE, action("remove", "breakoutRoomJid", ROOM.toString()))
                 .expectError(Condition.ITEM_NOT_FOUND, ADDRESS);
-        tell(alice, SERVICE, action("move-to-room", "participantJid", "x@y/z", "roomJid", room.toString()))
+        sendToService(alice, SERVICE, action("move-to-room", "participantJid", "x@y/z", "roomJid", room.toString()))
                 .expectError(Condition.ITEM_NOT_FOUND, ADDRESS);
-        tell(alice, SERVICE, action("add", "subject", "x".repeat(300))).expectError(Condition.NOT_ACCEPTABLE, ADDRESS);
+        sendToService(alice, SERVICE, action("add", "subject", "x".repeat(300)))
+                .expectError(Condition.NOT_ACCEPTABLE, ADDRESS);
         leaves(carol, ROOM);
         enter(carol, room, nick(alice)).expectError(Condition.CONFLICT, room + "/" + nick(alice));
         BareJid none = BareJid.of(room.toString().replaceFirst("^........", "00000000"));
@@ -245,7 +249,7 @@ final class JitsiBreakoutTest {
     }
 
     @Test
-    void theListComesAgainForANewNameAndNotForOtherPresence() throws Exception {
+    void listIsResentOnlyForRelevantPresenceChanges() throws Exception {
         opened("Group 1");
         String his = ROOM + "/" + nick(bob);
         Presence named = Presence.of(

@@ -44,10 +44,11 @@ final class JitsiFailoverTest {
 
     /** Sets up the call and returns all parties except the focus. */
     private static List<Party> call(Conference meet) throws Exception {
-        Peer bridge = meet.helper(1, "jvb");
+        Peer bridge = meet.serviceAccount(1, "jvb");
         until(enter(meet.focus, BREWERY, "focus"), BREWERY + "/focus");
         until(enter(bridge, BREWERY, "one"), BREWERY + "/one");
-        Peer[] people = {meet.person(0, "standup"), meet.person(1, "standup"), meet.person(2, "standup")};
+        Peer[] people = {meet.participant(0, "standup"), meet.participant(1, "standup"), meet.participant(2, "standup")
+        };
         meet.meet("standup", people);
         List<Party> all = new ArrayList<>(List.of(Party.of(bridge, 1, BREWERY + "/one")));
         for (int node = 0; node < NODES; node++) {
@@ -59,7 +60,7 @@ final class JitsiFailoverTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void nobodyLeavesAndTheFocusIsAnsweredByAll(int lost) throws Exception {
-        try (Conference meet = new Conference(new TestCluster(NODES).withHeirs())) {
+        try (Conference meet = new Conference(new TestCluster(NODES).withReplication())) {
             List<Party> others = call(meet);
             Party before = Party.of(meet.focus, 0, BREWERY + "/focus");
             meet.cluster.settle();

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.trestle.xmpp.server.Conference.enter;
 import static org.trestle.xmpp.server.Conference.json;
 import static org.trestle.xmpp.server.Conference.nick;
-import static org.trestle.xmpp.server.Conference.tell;
+import static org.trestle.xmpp.server.Conference.sendToService;
 
 import java.util.List;
 import java.util.Map;
@@ -31,10 +31,10 @@ final class JitsiFilesTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(1, "standup");
-        bob = meet.person(2, "standup");
+        alice = meet.participant(1, "standup");
+        bob = meet.participant(2, "standup");
         meet.meet("standup", alice, bob);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
         bob.drained();
     }
 
@@ -58,8 +58,9 @@ final class JitsiFilesTest {
     }
 
     @Test
-    void theOthersReadEachChangeAndNewcomersTheList() throws Exception {
-        tell(alice, SERVICE, add("fileId", "a", "fileSize", 7, "authorParticipantId", nick(bob), "deep", List.of()));
+    void participantsReceiveChangesAndJoinersTheList() throws Exception {
+        sendToService(
+                alice, SERVICE, add("fileId", "a", "fileSize", 7, "authorParticipantId", nick(bob), "deep", List.of()));
         Map<String, Object> file = Map.of(
                 "fileId",
                 "a",
@@ -74,26 +75,26 @@ final class JitsiFilesTest {
                 "conferenceFullName",
                 ROOM.toString());
         assertEquals(Map.of("type", "file-sharing", "event", "add", "file", file), json(bob, SERVICE));
-        tell(alice, SERVICE, add("fileId", "b"));
+        sendToService(alice, SERVICE, add("fileId", "b"));
         json(bob, SERVICE);
         meet.cluster.settle();
-        tell(alice, SERVICE, remove("b"));
+        sendToService(alice, SERVICE, remove("b"));
         assertEquals(Map.of("type", "file-sharing", "event", "remove", "fileId", "b"), json(bob, SERVICE));
         alice.expectNothing();
         meet.focus.expectNothing();
 
-        Peer carol = meet.person(0, "standup");
+        Peer carol = meet.participant(0, "standup");
         enter(carol, ROOM, nick(carol));
         assertEquals(Map.of("type", "file-sharing", "event", "list", "files", Map.of("a", file)), json(carol, SERVICE));
     }
 
     @Test
-    void whatIsNotPermittedOrNotUnderstoodIsRefused() throws Exception {
+    void refusesInvalidAndForbiddenRequests() throws Exception {
         for (Element each : List.of(add("fileId", "a"), remove("a"))) {
-            tell(bob, SERVICE, each).expectError(Condition.FORBIDDEN, ADDRESS);
+            sendToService(bob, SERVICE, each).expectError(Condition.FORBIDDEN, ADDRESS);
         }
         for (Element each : List.of(add(), add("fileId", 1), add("fileId", "x".repeat(4000)), remove(null))) {
-            tell(alice, SERVICE, each).expectError(Condition.BAD_REQUEST, ADDRESS);
+            sendToService(alice, SERVICE, each).expectError(Condition.BAD_REQUEST, ADDRESS);
         }
         bob.expectNothing();
     }

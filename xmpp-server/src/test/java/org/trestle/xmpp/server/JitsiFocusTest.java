@@ -32,7 +32,7 @@ final class JitsiFocusTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(2);
-        alice = meet.person(1, "standup");
+        alice = meet.participant(1, "standup");
     }
 
     @AfterEach
@@ -60,7 +60,7 @@ final class JitsiFocusTest {
     }
 
     @Test
-    void theFocusReadsWhoAsksAndAnswersThere() throws Exception {
+    void aliasForwardsRequestAndReply() throws Exception {
         asks();
         Iq asked = assertInstanceOf(Iq.class, meet.focus.expect());
         assertEquals(Jid.of(ALIAS + "/" + alice.jid), asked.from());
@@ -71,8 +71,8 @@ final class JitsiFocusTest {
 
     /** An error would make the client give up. */
     @Test
-    void whoAsksWhileThereIsNoFocusAsksAgain() throws Exception {
-        meet.focus.closes();
+    void clientRetriesWhileNoFocusIsConnected() throws Exception {
+        meet.focus.closeStream();
         meet.cluster.settle();
         asks();
         assertEquals("false", answer());
@@ -86,7 +86,7 @@ final class JitsiFocusTest {
     }
 
     @Test
-    void whoAsksWhileItsNodeDiesAsksAgain() throws Exception {
+    void clientRetriesWhenTheFocusNodeFails() throws Exception {
         meet.cluster.cutOff(meet.cluster.node(0));
         asks();
         meet.cluster.settle();
@@ -118,28 +118,28 @@ final class JitsiFocusTest {
         meet.focus.send(new Iq(Iq.Type.RESULT, alive.from(), null, alive.id(), null, Payload.EMPTY));
         passes(Duration.ofSeconds(4));
         BindResult.Refused refused =
-                assertInstanceOf(BindResult.Refused.class, second.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+                assertInstanceOf(BindResult.Refused.class, second.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertEquals(Condition.CONFLICT, refused.error().condition());
         asks();
         assertInstanceOf(Iq.class, meet.focus.expect());
-        meet.focus.closes();
+        meet.focus.closeStream();
         meet.cluster.settle();
-        assertInstanceOf(BindResult.Bound.class, anotherLogin().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertInstanceOf(BindResult.Bound.class, anotherLogin().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
-    void aSilentFocusMakesRoomAndMayComeBack() throws Exception {
+    void unresponsiveFocusIsReplacedAndMayReconnect() throws Exception {
         CompletableFuture<BindResult> second = anotherLogin();
         passes(Duration.ofSeconds(4));
-        assertInstanceOf(BindResult.Bound.class, second.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertInstanceOf(BindResult.Bound.class, second.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         StreamError end = meet.focus.ended();
         assertNotNull(end);
         assertEquals(StreamError.Condition.RESET, end.condition());
     }
 
     @Test
-    void nobodyElseSpeaksForTheFocus() throws Exception {
-        Peer bob = meet.person(0, "standup");
+    void clientsCannotImpersonateTheFocus() throws Exception {
+        Peer bob = meet.participant(0, "standup");
         Jid bobForFocus = Jid.of(ALIAS + "/" + bob.jid);
         Stanza forged = Iq.of(Iq.Type.SET, null, bobForFocus, "x", conference("true"));
         alice.send(forged).expectError(Condition.ITEM_NOT_FOUND, bobForFocus.toString());

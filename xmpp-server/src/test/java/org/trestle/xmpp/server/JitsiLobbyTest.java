@@ -44,11 +44,11 @@ final class JitsiLobbyTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
-        carol = meet.person(2, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
+        carol = meet.participant(2, "standup");
         meet.meet("standup", alice);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
     }
 
     @AfterEach
@@ -123,7 +123,7 @@ final class JitsiLobbyTest {
 
     /** Adds a breakout room and lets the focus create it. */
     private BareJid breakoutRoom() throws Exception {
-        Conference.tell(
+        Conference.sendToService(
                 alice,
                 "breakout",
                 Element.of("breakout_rooms", Namespaces.CLIENT)
@@ -155,11 +155,11 @@ final class JitsiLobbyTest {
     }
 
     @Test
-    void aMeetingWithALobbySaysSoAndSendsPeopleThere() throws Exception {
-        String told = sets(field("membersonly", "true"));
-        assertTrue(told.contains("<status code='104'/>"), told);
-        assertTrue(told.contains("\"event\":\"LOBBY-ENABLED\",\"value\":true"), told);
-        assertTrue(told.contains("\"lobbyEnabled\":true"), told);
+    void meetingAdvertisesItsLobbyAndRedirectsUsers() throws Exception {
+        String received = sets(field("membersonly", "true"));
+        assertTrue(received.contains("<status code='104'/>"), received);
+        assertTrue(received.contains("\"event\":\"LOBBY-ENABLED\",\"value\":true"), received);
+        assertTrue(received.contains("\"lobbyEnabled\":true"), received);
         Map<?, ?> metadata = (Map<?, ?>) json(meet.focus, "metadata").get("metadata");
         assertEquals(Map.of("lobbyEnabled", true), metadata);
         String info = asks(
@@ -178,7 +178,7 @@ final class JitsiLobbyTest {
     }
 
     @Test
-    void whoIsLetInComesInAlsoWhenHisNodeIsNotTheModerators() throws Exception {
+    void admissionWorksAcrossNodes() throws Exception {
         sets(field("membersonly", "true"));
         wait(bob, carol);
         bob.send(Message.of(
@@ -227,7 +227,7 @@ final class JitsiLobbyTest {
     }
 
     @Test
-    void whoIsNotWantedIsToldAndTheMeetingToo() throws Exception {
+    void rejectionIsSentToTheUserAndTheMeeting() throws Exception {
         sets(field("membersonly", "true"));
         wait(bob);
         Element kick = Element.of("item", MUC + "#admin")
@@ -249,7 +249,7 @@ final class JitsiLobbyTest {
      * disabled.
      */
     @Test
-    void whoWaitsComesInWhenTheLobbyIsClosedAlsoAfterANodeHasDied() throws Exception {
+    void disablingTheLobbyAdmitsWaitingUsersAfterANodeFailure() throws Exception {
         sets(field("membersonly", "true"));
         wait(bob, carol);
         meet.cluster.kill(meet.cluster.node(2));
@@ -258,8 +258,8 @@ final class JitsiLobbyTest {
         assertEquals(
                 Presence.Type.UNAVAILABLE,
                 present(alice, LOBBY + "/" + nick(carol)).type());
-        String told = sets(field("membersonly", "false"));
-        assertTrue(told.contains("\"lobbyEnabled\":false"), told);
+        String received = sets(field("membersonly", "false"));
+        assertTrue(received.contains("\"lobbyEnabled\":false"), received);
         Presence closed = present(bob, LOBBY + "/" + nick(bob));
         Element destroy = user(closed).child("destroy", MUC + "#user");
         assertNotNull(destroy, closed::toString);
@@ -283,7 +283,7 @@ final class JitsiLobbyTest {
 
     /** A user with the password skips the lobby, and an admitted user needs no password. */
     @Test
-    void aPasswordIsASecondWayIn() throws Exception {
+    void passwordBypassesTheLobby() throws Exception {
         sets(field("membersonly", "true"), field("roomsecret", "tea"));
         Element x = Element.of("x", MUC).child("password", "tea").build();
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/" + nick(bob)), x));
@@ -328,9 +328,9 @@ final class JitsiLobbyTest {
                 Element.of("query", MUC + "#owner").child(form).build()));
         meet.cluster.settle();
         enter(bob, theirs, nick(bob), named("Bob"));
-        Element told = error(bob).child("lobbyroom", Jitsi.NAMESPACE);
-        assertNotNull(told);
-        assertEquals(lobby.toString(), told.text());
+        Element received = error(bob).child("lobbyroom", Jitsi.NAMESPACE);
+        assertNotNull(received);
+        assertEquals(lobby.toString(), received.text());
         enter(bob, lobby, nick(bob), named("Bob"));
         assertEquals("participant", item(present(bob, lobby + "/" + nick(bob)), "role"), "he runs nothing there");
         enter(carol, LOBBY, nick(carol), named("Carol"));
@@ -341,33 +341,34 @@ final class JitsiLobbyTest {
     }
 
     @Test
-    void whoWaitsDoesNotReadLaterWhatOthersSaidToTheModerators() throws Exception {
+    void lobbyHistoryHidesOtherWaitingUsers() throws Exception {
         sets(field("membersonly", "true"));
         wait(bob);
-        RoomScene.reads(bob.message(Message.Type.GROUPCHAT, LOBBY.toString(), "it is me"), "it is me");
-        RoomScene.reads(alice.message(Message.Type.GROUPCHAT, LOBBY.toString(), "one moment"), "one moment");
+        RoomFixture.reads(bob.message(Message.Type.GROUPCHAT, LOBBY.toString(), "it is me"), "it is me");
+        RoomFixture.reads(alice.message(Message.Type.GROUPCHAT, LOBBY.toString(), "one moment"), "one moment");
         enter(carol, LOBBY, nick(carol));
         assertEquals(
                 List.of("one moment"),
-                RoomScene.words(
-                        RoomScene.upTo(carol, each -> each.content().xml().contains("<subject"))));
-        assertEquals(List.of("one moment"), RoomScene.words(RoomScene.archive(carol, LOBBY.toString(), "")));
+                RoomFixture.bodies(
+                        RoomFixture.upTo(carol, each -> each.content().xml().contains("<subject"))));
+        assertEquals(List.of("one moment"), RoomFixture.bodies(RoomFixture.archive(carol, LOBBY.toString(), "")));
         assertEquals(
-                List.of("it is me", "one moment"), RoomScene.words(RoomScene.archive(alice, LOBBY.toString(), "")));
+                List.of("it is me", "one moment"),
+                RoomFixture.bodies(RoomFixture.archive(alice, LOBBY.toString(), "")));
     }
 
     @Test
-    void nobodyReadsAMeetingFromOutsideOrLearnsThatThereIsOne() throws Exception {
+    void outsidersCannotReadOrDetectAMeeting() throws Exception {
         for (BareJid each : List.of(ROOM, Conference.room("none"))) {
-            RoomScene.assertRefused(
+            RoomFixture.assertRefused(
                     Condition.FORBIDDEN,
-                    RoomScene.archive(bob, each.toString(), "").get(0));
+                    RoomFixture.archive(bob, each.toString(), "").get(0));
         }
     }
 
     /** Clients choose a random nickname for the lobby, which looks like the nickname of another anonymous user. */
     @Test
-    void peopleHaveOtherNamesInTheLobby() throws Exception {
+    void lobbyAllowsDifferentNicknames() throws Exception {
         sets(field("membersonly", "true"));
         enter(alice, LOBBY, "0000000a");
         until(alice, LOBBY + "/0000000a");

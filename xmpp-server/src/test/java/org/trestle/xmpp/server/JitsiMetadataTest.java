@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.Conference.enter;
 import static org.trestle.xmpp.server.Conference.json;
 import static org.trestle.xmpp.server.Conference.nick;
-import static org.trestle.xmpp.server.Conference.tell;
+import static org.trestle.xmpp.server.Conference.sendToService;
 import static org.trestle.xmpp.server.Conference.until;
 
 import java.time.Duration;
@@ -36,8 +36,8 @@ final class JitsiMetadataTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
     }
 
     @AfterEach
@@ -53,7 +53,7 @@ final class JitsiMetadataTest {
     }
 
     @Test
-    void clientsFindIt() throws Exception {
+    void serviceIsDiscoverable() throws Exception {
         alice.send(Iq.of(
                 Iq.Type.GET,
                 null,
@@ -65,12 +65,12 @@ final class JitsiMetadataTest {
     }
 
     @Test
-    void aNewcomerReadsItAndTheRelaysBeforeHeSeesHimself() throws Exception {
+    void metadataAndRelaysPrecedeSelfPresence() throws Exception {
         meet.cluster.services.are(
                 new Service("stun", "udp", "192.0.2.1", 3478), new Service("turns", "tcp", "192.0.2.1", 5349));
         meet.meet("standup", alice);
-        meet.moderates(alice, ROOM);
-        tell(alice, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true}}"));
+        meet.makeModerator(alice, ROOM);
+        sendToService(alice, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true}}"));
         json(alice, "metadata");
         enter(bob, ROOM, nick(bob));
         List<Stanza> before = until(bob, ROOM + "/" + nick(bob));
@@ -86,40 +86,42 @@ final class JitsiMetadataTest {
     }
 
     @Test
-    void allAreToldWhatAModeratorChangesAlsoAfterANodeHasDied() throws Exception {
-        Peer carol = meet.person(2, "standup");
+    void changesAreBroadcastAfterANodeFailure() throws Exception {
+        Peer carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);
-        meet.moderates(bob, ROOM);
-        tell(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true,\"video\":false}}"));
+        meet.makeModerator(bob, ROOM);
+        sendToService(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true,\"video\":false}}"));
         for (Peer each : List.of(alice, bob, carol, meet.focus)) {
-            Map<String, Object> told = json(each, "metadata");
-            assertEquals("room_metadata", told.get("type"));
-            assertEquals(Map.of("startMuted", Map.of("audio", true, "video", false)), told.get("metadata"));
+            Map<String, Object> received = json(each, "metadata");
+            assertEquals("room_metadata", received.get("type"));
+            assertEquals(Map.of("startMuted", Map.of("audio", true, "video", false)), received.get("metadata"));
         }
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         meet.cluster.timers.advance(Duration.ofSeconds(2));
-        tell(bob, "metadata", says("{\"key\":\"recording\",\"data\":{\"isTranscribingEnabled\":true}}"));
-        Map<?, ?> told = (Map<?, ?>) json(alice, "metadata").get("metadata");
-        assertNotNull(told);
-        assertEquals(List.of("startMuted", "recording"), List.copyOf(told.keySet()));
+        sendToService(bob, "metadata", says("{\"key\":\"recording\",\"data\":{\"isTranscribingEnabled\":true}}"));
+        Map<?, ?> received = (Map<?, ?>) json(alice, "metadata").get("metadata");
+        assertNotNull(received);
+        assertEquals(List.of("startMuted", "recording"), List.copyOf(received.keySet()));
     }
 
     @Test
-    void whatIsNotUnderstoodOrNotAllowedIsRefused() throws Exception {
+    void refusesInvalidAndForbiddenRequests() throws Exception {
         meet.meet("standup", alice, bob);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
         meet.cluster.settle();
         bob.drained();
-        tell(alice, "metadata", says("{\"key\":")).expectError(Condition.BAD_REQUEST, SERVICE);
-        tell(alice, "metadata", says("{\"key\":7,\"data\":1}")).expectError(Condition.BAD_REQUEST, SERVICE);
-        tell(alice, "metadata", says("{\"key\":\"moderators\",\"data\":7}"))
+        sendToService(alice, "metadata", says("{\"key\":")).expectError(Condition.BAD_REQUEST, SERVICE);
+        sendToService(alice, "metadata", says("{\"key\":7,\"data\":1}")).expectError(Condition.BAD_REQUEST, SERVICE);
+        sendToService(alice, "metadata", says("{\"key\":\"moderators\",\"data\":7}"))
                 .expectError(Condition.NOT_ALLOWED, SERVICE);
-        tell(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{}}")).expectError(Condition.FORBIDDEN, SERVICE);
+        sendToService(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{}}"))
+                .expectError(Condition.FORBIDDEN, SERVICE);
         String much = "x".repeat(140_000);
-        tell(alice, "metadata", says("{\"key\":\"much\",\"data\":\"" + much + "\"}"))
+        sendToService(alice, "metadata", says("{\"key\":\"much\",\"data\":\"" + much + "\"}"))
                 .expectError(Condition.RESOURCE_CONSTRAINT, SERVICE);
-        Peer dave = meet.person(2, "standup");
-        tell(dave, "metadata", says("{\"key\":\"a\",\"data\":1}")).expectError(Condition.NOT_ACCEPTABLE, SERVICE);
+        Peer dave = meet.participant(2, "standup");
+        sendToService(dave, "metadata", says("{\"key\":\"a\",\"data\":1}"))
+                .expectError(Condition.NOT_ACCEPTABLE, SERVICE);
     }
 }

@@ -37,10 +37,10 @@ final class JitsiPermissionsTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(1, "standup");
-        bob = meet.person(2, "standup");
+        alice = meet.participant(1, "standup");
+        bob = meet.participant(2, "standup");
         meet.meet("standup", alice, bob);
-        meet.moderates(alice, ROOM);
+        meet.makeModerator(alice, ROOM);
         bob.drained();
     }
 
@@ -87,7 +87,7 @@ final class JitsiPermissionsTest {
     }
 
     @Test
-    void onlyAModeratorHimselfReadsWhatHeMay() throws Exception {
+    void permissionsAppearOnlyInSelfPresence() throws Exception {
         assertTrue(permitted(says(alice), alice).containsAll(List.of("recording", "outbound-call")));
         assertEquals(List.of(), permitted(bob, alice));
     }
@@ -102,7 +102,7 @@ final class JitsiPermissionsTest {
     }
 
     @Test
-    void nobodyPermitsHimselfAnything() throws Exception {
+    void forgedPermissionsAreRemoved() throws Exception {
         says(
                 bob,
                 Element.parse(
@@ -112,7 +112,7 @@ final class JitsiPermissionsTest {
     }
 
     @Test
-    void theFeaturesOfATokenCountWhateverTheRoleIs() throws Exception {
+    void tokenFeaturesOverrideTheRole() throws Exception {
         JwtClaims claims = Tokens.claims("standup", 300);
         claims.setClaim(
                 "context",
@@ -127,7 +127,7 @@ final class JitsiPermissionsTest {
         passes(carol, recorder("start", "file"));
         passes(carol, recorder("stop", null));
         passes(carol, dial("jitsi_meet_transcribe", ROOM));
-        meet.moderates(carol, ROOM);
+        meet.makeModerator(carol, ROOM);
         assertEquals(List.of("recording", "transcription"), permitted(says(carol), carol));
         isRefused(carol, dial("123", ROOM));
         isRefused(carol, recorder("start", "stream"));

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.trestle.xmpp.server.Conference.enter;
 import static org.trestle.xmpp.server.Conference.json;
 import static org.trestle.xmpp.server.Conference.nick;
-import static org.trestle.xmpp.server.Conference.tell;
+import static org.trestle.xmpp.server.Conference.sendToService;
 import static org.trestle.xmpp.server.Conference.until;
 
 import java.time.Duration;
@@ -35,9 +35,9 @@ final class JitsiPollsTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(3);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
-        carol = meet.person(2, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
+        carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);
     }
 
@@ -55,8 +55,8 @@ final class JitsiPollsTest {
     }
 
     @Test
-    void allReadAPollAndItsAnswersAndNewcomersTooAfterANodeHasDied() throws Exception {
-        tell(alice, "polls", says(ASKED));
+    void pollsReachParticipantsAndJoinersAfterANodeFailure() throws Exception {
+        sendToService(alice, "polls", says(ASKED));
         for (Peer each : List.of(alice, bob, carol)) {
             Map<String, Object> poll = json(each, "polls");
             assertEquals("new-poll", poll.get("command"));
@@ -64,7 +64,7 @@ final class JitsiPollsTest {
             assertEquals(nick(alice), poll.get("senderId"));
             assertEquals(List.of(Map.of("name", "yes"), Map.of("name", "no")), poll.get("answers"));
         }
-        tell(bob, "polls", answers("[true,false]"));
+        sendToService(bob, "polls", answers("[true,false]"));
         Map<String, Object> answer = json(carol, "polls");
         assertEquals("answer-poll", answer.get("command"));
         assertEquals(nick(bob), answer.get("senderId"));
@@ -72,11 +72,11 @@ final class JitsiPollsTest {
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         meet.cluster.timers.advance(Duration.ofSeconds(2));
-        tell(bob, "polls", answers("[false,true]")); // Bob changes his vote.
+        sendToService(bob, "polls", answers("[false,true]")); // Bob changes his vote.
         json(alice, "polls");
         assertEquals(List.of(false, true), json(alice, "polls").get("answers"));
 
-        Peer dave = meet.person(1, "standup");
+        Peer dave = meet.participant(1, "standup");
         enter(dave, ROOM, nick(dave));
         until(dave, ROOM + "/" + nick(dave));
         Map<String, Object> old = json(dave, "polls");
@@ -90,16 +90,18 @@ final class JitsiPollsTest {
     }
 
     @Test
-    void whatIsNotUnderstoodIsRefused() throws Exception {
-        tell(alice, "polls", says("{")).expectError(Condition.BAD_REQUEST, POLLS);
-        tell(alice, "polls", says(ASKED.replace("tea?", "x".repeat(4000)))).expectError(Condition.BAD_REQUEST, POLLS);
-        tell(alice, "polls", says(ASKED.replace("\"name\"", "\"noun\""))).expectError(Condition.BAD_REQUEST, POLLS);
-        tell(alice, "polls", answers("[true]")).expectError(Condition.ITEM_NOT_FOUND, POLLS);
-        tell(alice, "polls", says(ASKED.replace("{\"type", "{\"singleAnswer\":true,\"type")));
+    void refusesInvalidRequests() throws Exception {
+        sendToService(alice, "polls", says("{")).expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", says(ASKED.replace("tea?", "x".repeat(4000))))
+                .expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", says(ASKED.replace("\"name\"", "\"noun\"")))
+                .expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", answers("[true]")).expectError(Condition.ITEM_NOT_FOUND, POLLS);
+        sendToService(alice, "polls", says(ASKED.replace("{\"type", "{\"singleAnswer\":true,\"type")));
         json(alice, "polls");
-        tell(alice, "polls", answers("[true]")).expectError(Condition.BAD_REQUEST, POLLS);
-        tell(alice, "polls", answers("[true,true]")).expectError(Condition.BAD_REQUEST, POLLS);
-        tell(alice, "polls", says(ASKED)).expectError(Condition.NOT_ALLOWED, POLLS);
+        sendToService(alice, "polls", answers("[true]")).expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", answers("[true,true]")).expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", says(ASKED)).expectError(Condition.NOT_ALLOWED, POLLS);
     }
 
     private static Element speaks(String silence) {
@@ -119,21 +121,21 @@ final class JitsiPollsTest {
      * Carol's node fails while she speaks. The others continue, and a later participant receives all speaking times.
      */
     @Test
-    void aNewcomerKnowsHowLongEachHasSpoken() throws Exception {
+    void joinerReceivesSpeakingTimes() throws Exception {
         passes(1);
-        tell(alice, "speakerstats", speaks("false"));
+        sendToService(alice, "speakerstats", speaks("false"));
         passes(5);
-        tell(bob, "speakerstats", speaks("false"));
+        sendToService(bob, "speakerstats", speaks("false"));
         passes(3);
-        tell(bob, "speakerstats", speaks("true"));
+        sendToService(bob, "speakerstats", speaks("true"));
         passes(20);
-        tell(carol, "speakerstats", speaks("false"));
+        sendToService(carol, "speakerstats", speaks("false"));
         passes(2);
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         passes(2);
         passes(60);
-        Peer dave = meet.person(1, "standup");
+        Peer dave = meet.participant(1, "standup");
         enter(dave, ROOM, nick(dave));
         Map<?, ?> users = (Map<?, ?>) json(dave, "speakerstats").get("users");
         assertEquals(5000, time(users, alice));
@@ -147,10 +149,10 @@ final class JitsiPollsTest {
     }
 
     @Test
-    void whatLooksLikeAnEntityIsReadAsItWasTyped() throws Exception {
-        tell(alice, "polls", says(ASKED.replace("tea?", "what is &quot;?")));
-        Element told = bob.expect().content().elements().get(0);
-        String asClientsDo = told.text().replace("&quot;", "\"");
+    void entityLikeTextSurvivesDoubleDecoding() throws Exception {
+        sendToService(alice, "polls", says(ASKED.replace("tea?", "what is &quot;?")));
+        Element received = bob.expect().content().elements().get(0);
+        String asClientsDo = received.text().replace("&quot;", "\"");
         assertEquals(
                 "what is &quot;?",
                 Objects.requireNonNull(Json.read(asClientsDo)).get("question"));

@@ -43,8 +43,8 @@ final class JitsiRoomsTest {
     @BeforeEach
     void start() throws Exception {
         meet = new Conference(2);
-        alice = meet.person(0, "standup");
-        bob = meet.person(1, "standup");
+        alice = meet.participant(0, "standup");
+        bob = meet.participant(1, "standup");
     }
 
     @AfterEach
@@ -88,7 +88,7 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void onlyTheFocusMakesARoomWhichIsOpenAtOnce() throws Exception {
+    void onlyTheFocusCreatesRoomsAndTheyAreUnlocked() throws Exception {
         enter(alice, ROOM, nick(alice));
         Stanza refused = alice.expectError(Condition.NOT_ALLOWED, ROOM + "/" + nick(alice));
         assertTrue(refused.content().xml().contains(">Room creation is restricted<"), refused::toString);
@@ -103,7 +103,7 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void allKnowAMessageWithoutAnIdByTheSameOne() throws Exception {
+    void messageWithoutAnIdGetsOneSharedId() throws Exception {
         meet.meet("standup", alice, bob);
         Message yes = new Message(Message.Type.GROUPCHAT, ROOM, null, null, null, Peer.body("yes"));
         String id = alice.send(yes).expectMessage("yes").id();
@@ -113,18 +113,18 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void namesAreThoseThatClientsCanWorkWith() throws Exception {
+    void nicknamesAreRestricted() throws Exception {
         meet.meet("standup", alice);
         enter(bob, ROOM, "focus").expectError(Condition.CONFLICT, ROOM + "/focus");
         enter(bob, ROOM, "a-b").expectError(Condition.NOT_ALLOWED, ROOM + "/a-b");
-        String carols = nick(meet.person(1, "standup")); // She may be moving between two rooms.
+        String carols = nick(meet.participant(1, "standup")); // She may be moving between two rooms.
         enter(bob, ROOM, carols).expectError(Condition.CONFLICT, ROOM + "/" + carols);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/other")));
         alice.expectError(Condition.NOT_ALLOWED, ROOM + "/other");
     }
 
     @Test
-    void onlyThoseInARoomLearnOfItAndItsIdentityEndsWithIt() throws Exception {
+    void onlyOccupantsDiscoverARoomAndItsIdIsNotReused() throws Exception {
         meet.meet("standup", alice);
         assertEquals("auth forbidden", error(ask(bob, Iq.Type.GET, ROOM, query(INFO))));
         Iq items = ask(bob, Iq.Type.GET, Jid.of(ROOM.domain()), query("http://jabber.org/protocol/disco#items"));
@@ -172,9 +172,9 @@ final class JitsiRoomsTest {
                 field("muc#roomconfig_persistentroom", "1"),
                 field("muc#roomconfig_moderatedroom", "1"));
         alice.send(Iq.of(Iq.Type.SET, null, ROOM, "lock", form));
-        Message told = assertInstanceOf(Message.class, alice.expect());
-        assertEquals(ROOM, told.from());
-        assertEquals(List.of("104"), codes(told));
+        Message received = assertInstanceOf(Message.class, alice.expect());
+        assertEquals(ROOM, received.from());
+        assertEquals(List.of("104"), codes(received));
         alice.expectIq(Iq.Type.RESULT, "lock");
         String info = ask(alice, Iq.Type.GET, ROOM, query(INFO)).content().xml();
         assertTrue(info.contains("muc_passwordprotected") && info.contains("muc_temporary"), info);
@@ -196,7 +196,7 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void aModeratorSendsPeopleAwayButNotTheFocus() throws Exception {
+    void moderatorKicksParticipantsButNotTheFocus() throws Exception {
         meet.meet("standup", alice, bob);
         for (Peer each : List.of(alice, bob)) {
             Element owner = power("jid", String.valueOf(each.jid.bare()), "affiliation", "owner");
@@ -234,13 +234,14 @@ final class JitsiRoomsTest {
 
     /** The focus does not appoint another moderator until then. */
     @Test
-    void whoHasLostHisConnectionIsGoneAfterAMinute() throws Exception {
+    void disconnectedParticipantIsRemovedAfterAMinute() throws Exception {
         meet.meet("standup", alice, bob);
         alice.enable(true, 0);
-        alice.breaks();
+        alice.breakConnection();
         meet.cluster.timers.advance(Duration.ofSeconds(59));
         meet.cluster.settle();
-        assertEquals(3, Rooms.in(meet.cluster.node(0).tables, room("standup")).size());
+        assertEquals(
+                3, Rooms.occupants(meet.cluster.node(0).tables, room("standup")).size());
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
@@ -251,25 +252,25 @@ final class JitsiRoomsTest {
 
     /** The focus does not count towards the limit, and can join a full meeting. */
     @Test
-    void onlyPeopleCountWhereAMeetingIsFull() throws Exception {
+    void onlyParticipantsCountTowardsTheLimit() throws Exception {
         meet.meet("standup", alice);
         ask(meet.focus, Iq.Type.SET, ROOM, submit(field("muc#roomconfig_maxusers", "2")));
         enter(bob, ROOM, nick(bob));
         until(bob, ROOM + "/" + nick(bob));
-        Peer carol = meet.person(0, "standup");
+        Peer carol = meet.participant(0, "standup");
         enter(carol, ROOM, nick(carol)).expectError(Condition.SERVICE_UNAVAILABLE, ROOM + "/" + nick(carol));
-        Peer recorder = meet.helper(1, "jibri");
+        Peer recorder = meet.serviceAccount(1, "jibri");
         enter(recorder, ROOM, "recorder");
         until(recorder, ROOM + "/recorder");
     }
 
     /** Anonymous users never return with the same JID, so a long meeting would accumulate thousands of affiliations. */
     @Test
-    void whatPeopleWithoutAnAccountWereToARoomEndsWithThem() throws Exception {
+    void affiliationsOfAnonymousUsersEndWithTheirSession() throws Exception {
         meet.meet("standup", alice, bob);
         Element members = query(Conference.MUC + "#admin", member(alice), member(bob));
         assertEquals(Iq.Type.RESULT, ask(meet.focus, Iq.Type.SET, ROOM, members).type());
-        alice.closes();
+        alice.closeStream();
         meet.cluster.timers.advance(Duration.ofSeconds(2));
         until(meet.focus, ROOM + "/" + nick(alice));
         meet.cluster.timers.advance(Duration.ofSeconds(31));
@@ -293,13 +294,13 @@ final class JitsiRoomsTest {
 
     /** The bridge uses a new resource on each start, while its previous session still awaits resumption. */
     @Test
-    void aBridgeThatStartsAgainGetsTheRequestsForItsName() throws Exception {
+    void restartedBridgeTakesOverItsNickname() throws Exception {
         String brewery = "jvbbrewery@internal.auth." + Conference.DOMAIN;
         until(enter(meet.focus, Jid.of(brewery), "focus"), brewery + "/focus");
-        Peer before = meet.helper(0, "jvb");
+        Peer before = meet.serviceAccount(0, "jvb");
         before.enable(true, 0);
         until(enter(before, Jid.of(brewery), "one"), brewery + "/one");
-        before.breaks();
+        before.breakConnection();
         Peer now = Peer.bind(
                 meet.cluster.node(1), meet.cluster.loop(), BareJid.of("jvb@auth." + Conference.DOMAIN), "other");
         until(enter(now, Jid.of(brewery), "one"), brewery + "/one");
@@ -310,12 +311,14 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void aHelperDoesNotTakeThePlaceOfAnotherAccount() throws Exception {
+    void serviceAccountDoesNotReplaceAnotherAccount() throws Exception {
         meet.meet("standup", alice);
-        enter(meet.helper(1, "jibri"), ROOM, nick(alice)).expectError(Condition.CONFLICT, ROOM + "/" + nick(alice));
+        enter(meet.serviceAccount(1, "jibri"), ROOM, nick(alice))
+                .expectError(Condition.CONFLICT, ROOM + "/" + nick(alice));
         String brewery = "jvbbrewery@internal.auth." + Conference.DOMAIN;
-        until(enter(meet.helper(0, "jvb"), Jid.of(brewery), "one"), brewery + "/one");
-        enter(meet.helper(0, "jigasi"), Jid.of(brewery), "one").expectError(Condition.CONFLICT, brewery + "/one");
+        until(enter(meet.serviceAccount(0, "jvb"), Jid.of(brewery), "one"), brewery + "/one");
+        enter(meet.serviceAccount(0, "jigasi"), Jid.of(brewery), "one")
+                .expectError(Condition.CONFLICT, brewery + "/one");
     }
 
     /** Each tenant has its own meeting domain, which needs no configuration. */
@@ -335,7 +338,7 @@ final class JitsiRoomsTest {
     @Test
     void bridgesReportToTheFocusOnly() throws Exception {
         Jid brewery = Jid.of("jvbbrewery@internal.auth." + Conference.DOMAIN);
-        Peer one = meet.helper(0, "jvb");
+        Peer one = meet.serviceAccount(0, "jvb");
         Peer other = Peer.bind(meet.cluster.node(1), meet.cluster.loop(), (BareJid) one.jid.bare(), "two");
         enter(one, brewery, "jvb-1.example");
         until(one, brewery + "/jvb-1.example");
@@ -348,7 +351,7 @@ final class JitsiRoomsTest {
     }
 
     @Test
-    void aNewcomerReadsWhoHasSaidWhatAlsoOfThoseWhoHaveGone() throws Exception {
+    void historyKeepsDisplayNamesOfDepartedSenders() throws Exception {
         String namespace = "http://jitsi.org/protocol/display-name";
         meet.meet("standup");
         enter(

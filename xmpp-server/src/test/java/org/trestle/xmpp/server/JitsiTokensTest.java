@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms.Proof;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings.KeyType;
 import org.trestle.xmpp.feature.jitsi.token.Tokens;
 
 /** Tests browsers with a token in their URL, and the effect of the token in a meeting. */
@@ -28,35 +28,35 @@ final class JitsiTokensTest extends WebServers {
     }
 
     @BeforeEach
-    void theDomainWantsTokens() throws Exception {
+    void enableTokens() throws Exception {
         Conference.setUp(cluster);
-        wants(false);
+        requireTokens(false);
     }
 
-    private void wants(boolean orGuests) throws Exception {
-        wants(new TokenTerms("desk", Proof.SECRET, SECRET, orGuests, false));
+    private void requireTokens(boolean orGuests) throws Exception {
+        requireTokens(new TokenSettings("desk", KeyType.SECRET, SECRET, orGuests, false));
     }
 
-    private void wants(TokenTerms terms) throws Exception {
+    private void requireTokens(TokenSettings terms) throws Exception {
         cluster.node(0)
                 .tables
-                .commit(TokenTerms.put(Change.of(), "meet.test", terms).build())
+                .commit(TokenSettings.put(Change.of(), "meet.test", terms).build())
                 .toCompletableFuture()
                 .get(60, TimeUnit.SECONDS);
     }
 
     private WebWire opened(String query) throws Exception {
         WebWire web = new WebWire(port(1), query);
-        web.say("<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>")
+        web.send("<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>")
                 .until("<stream:features.*<mechanism>ANONYMOUS</mechanism>.*");
         return web;
     }
 
     /** Binds a resource and returns the full JID. */
     private static String bind(WebWire web) throws Exception {
-        web.say("<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>")
+        web.send("<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' to='meet.test' version='1.0'/>")
                 .until("<stream:features.*");
-        return web.say(
+        return web.send(
                         "<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
                 .until("<iq .*<jid>([^<]+)</jid>.*")
                 .group(1);
@@ -64,22 +64,22 @@ final class JitsiTokensTest extends WebServers {
 
     /** The client shows the text, but finds it only if the reply has exactly this form. */
     @Test
-    void whoHasNoGoodTokenReadsWhy() throws Exception {
+    void loginFailureExplainsTheInvalidToken() throws Exception {
         String late = Tokens.of(Tokens.claims("standup", -300), SECRET);
         try (WebWire none = opened("room=standup");
                 WebWire old = opened("room=standup&token=" + late)) {
             assertEquals(
                     "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-allowed/>"
                             + "<text>a token is required</text></failure>",
-                    none.say(ANONYMOUS).until("<failure.*").group());
+                    none.send(ANONYMOUS).until("<failure.*").group());
             assertEquals(
                     "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-allowed/>"
                             + "<text>the token has expired</text></failure>",
-                    old.say(ANONYMOUS).until("<failure.*").group());
+                    old.send(ANONYMOUS).until("<failure.*").group());
         }
-        wants(true);
+        requireTokens(true);
         try (WebWire guest = opened("room=standup")) {
-            guest.say(ANONYMOUS).until("<success.*");
+            guest.send(ANONYMOUS).until("<success.*");
         }
     }
 
@@ -91,45 +91,46 @@ final class JitsiTokensTest extends WebServers {
         String x = "<x xmlns='http://jabber.org/protocol/muc'/>";
         String notYet = ".*Room creation is restricted.*"; // No focus is connected.
         try (WebWire ann = opened("room=standup&token=" + Tokens.of(claims, SECRET))) {
-            ann.say(ANONYMOUS).until("<success.*");
+            ann.send(ANONYMOUS).until("<success.*");
             String nick = bind(ann).substring(0, 8);
             String plain = "<presence xmlns='jabber:client' to='" + ROOM + "/" + nick + "'>" + x + "</presence>";
-            ann.say(plain).until("<presence [^>]*type='error'" + notYet);
-            wants(new TokenTerms("desk", Proof.SECRET, SECRET, false, true));
-            ann.say(plain)
+            ann.send(plain).until("<presence [^>]*type='error'" + notYet);
+            requireTokens(new TokenSettings("desk", KeyType.SECRET, SECRET, false, true));
+            ann.send(plain)
                     .until(
                             "<presence [^>]*type='error'.*<not-allowed .*your token is for the meetings of another tenant.*");
-            ann.say(plain.replace("conference.", "conference.school.")).until("<presence [^>]*type='error'" + notYet);
+            ann.send(plain.replace("conference.", "conference.school.")).until("<presence [^>]*type='error'" + notYet);
         }
     }
 
     @Test
-    void aTokenSaysWhoSomebodyIsAndForWhichMeeting() throws Exception {
+    void tokenDeterminesIdentityAndMeeting() throws Exception {
         String x = "<x xmlns='http://jabber.org/protocol/muc'/>";
         try (Wire focus = Wire.authenticated(clients(0), "auth.meet.test", "focus", "");
                 WebWire ann = opened("room=standup&token=" + Tokens.of(Tokens.claims("StandUp", 300), SECRET));
                 WebWire liar = opened("room=standup&token=" + Tokens.of(Tokens.claims("standup", 300), "guessed"))) {
-            focus.say("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
+            focus.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
                     .until("</iq>");
-            focus.say("<presence to='" + ROOM + "/focus'>" + x + "</presence>").until("<status code='201'/>");
-            focus.say("<presence to='other@conference.meet.test/focus'>" + x + "</presence>")
+            focus.send("<presence to='" + ROOM + "/focus'>" + x + "</presence>").until("<status code='201'/>");
+            focus.send("<presence to='other@conference.meet.test/focus'>" + x + "</presence>")
                     .until("<status code='201'/>");
 
-            ann.say(ANONYMOUS).until("<success.*");
+            ann.send(ANONYMOUS).until("<success.*");
             String nick = bind(ann).substring(0, 8);
             String forged = "<identity><user><name>The Queen</name></user></identity>";
-            ann.say("<presence xmlns='jabber:client' to='" + ROOM + "/" + nick + "'>" + x + forged + "</presence>");
+            ann.send("<presence xmlns='jabber:client' to='" + ROOM + "/" + nick + "'>" + x + forged + "</presence>");
             String seen = focus.until("<presence [^>]*from='" + ROOM + "/" + nick + "'.*?</presence>")
                     .group();
             assertTrue(seen.contains("<name>Ann &lt;3</name>") && !seen.contains("Queen"), seen);
             assertTrue(seen.contains("role='moderator'"), seen);
-            ann.say("<presence xmlns='jabber:client' to='other@conference.meet.test/" + nick + "'>" + x + "</presence>")
+            ann.send("<presence xmlns='jabber:client' to='other@conference.meet.test/" + nick + "'>" + x
+                            + "</presence>")
                     .until("<presence [^>]*type='error'.*<not-allowed .*your token is for another meeting.*");
 
             // A login with another mechanism does not verify the token in the URL.
-            liar.say(Wire.auth("mallory")).until("<success.*");
+            liar.send(Wire.auth("mallory")).until("<success.*");
             bind(liar);
-            liar.say("<presence xmlns='jabber:client' to='" + ROOM + "/mallory'>" + x + "</presence>");
+            liar.send("<presence xmlns='jabber:client' to='" + ROOM + "/mallory'>" + x + "</presence>");
             String plain = focus.until("<presence [^>]*from='" + ROOM + "/mallory'.*?</presence>")
                     .group();
             assertTrue(plain.contains("role='participant'") && !plain.contains("identity"), plain);

@@ -18,9 +18,9 @@ final class JoinStormTest {
         try (TestCluster cluster = new TestCluster(1)) {
             TestCluster.Node node = cluster.node(0);
             Peer owner = node.client("alice", "a");
-            RoomPeople.enter(owner, "alice").expectPresence(Presence.Type.AVAILABLE, RoomPeople.in("alice"));
-            RoomPeople.subject(owner);
-            RoomPeople.configure(owner);
+            RoomClients.enter(owner, "alice").expectPresence(Presence.Type.AVAILABLE, RoomClients.in("alice"));
+            RoomClients.subject(owner);
+            RoomClients.configure(owner);
             List<Peer> clients = new ArrayList<>();
             for (int i = 0; i < CLIENTS; i++) {
                 clients.add(node.client("user" + i, "r"));
@@ -29,13 +29,13 @@ final class JoinStormTest {
 
             cluster.log().stall(node.id);
             for (int i = 0; i < CLIENTS; i++) {
-                RoomPeople.enter(clients.get(i), "n" + i);
+                RoomClients.enter(clients.get(i), "n" + i);
             }
             cluster.settle();
             int inProgress = cluster.log().held(node.id);
             assertTrue(inProgress > 0 && inProgress < CLIENTS, inProgress + " joins are in progress");
             bystander.send(Presence.of(
-                    Presence.Type.AVAILABLE, null, Jid.of("small@conference.trestle.test/bob"), RoomPeople.x()));
+                    Presence.Type.AVAILABLE, null, Jid.of("small@conference.trestle.test/bob"), RoomClients.x()));
             cluster.settle();
             assertEquals(inProgress + 1, cluster.log().held(node.id), "a join of another room does not wait");
 
@@ -44,8 +44,8 @@ final class JoinStormTest {
                 Stanza next;
                 do {
                     next = clients.get(i).expect();
-                } while (!RoomPeople.in("n" + i).equals(next.from()));
-                assertTrue(RoomPeople.codes(next).contains("110"), next::toString);
+                } while (!RoomClients.in("n" + i).equals(next.from()));
+                assertTrue(RoomClients.codes(next).contains("110"), next::toString);
             }
         }
     }

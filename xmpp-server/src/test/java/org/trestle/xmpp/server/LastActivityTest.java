@@ -40,32 +40,32 @@ final class LastActivityTest {
         cluster.close();
     }
 
-    private static String seconds(Asking asks, String to) throws Exception {
+    private static String seconds(IqRequester asks, String to) throws Exception {
         return Objects.requireNonNull(asks.get(to, LAST).attribute("seconds"));
     }
 
     @Test
-    void theServerTellsHowLongItRuns() throws Exception {
+    void theServerReportsItsUptime() throws Exception {
         cluster.timers.advance(Duration.ofSeconds(90));
-        assertEquals("90", seconds(new Asking(cluster.node(1).client("alice", "a")), SERVER));
+        assertEquals("90", seconds(new IqRequester(cluster.node(1).client("alice", "a")), SERVER));
     }
 
     @Test
-    void theServerTellsTheTime() throws Exception {
+    void theServerReportsTheTime() throws Exception {
         cluster.timers.advance(Duration.ofSeconds(90).plusMillis(7));
-        var time = new Asking(cluster.node(1).client("alice", "a")).get(SERVER, "<time xmlns='urn:xmpp:time'/>");
+        var time = new IqRequester(cluster.node(1).client("alice", "a")).get(SERVER, "<time xmlns='urn:xmpp:time'/>");
         assertEquals("+00:00", time.children().get(0).text());
         assertEquals("1970-01-01T00:01:30Z", time.children().get(1).text());
     }
 
     @Test
-    void whoIsThereHasBeenAwayForNoTime() throws Exception {
-        assertEquals("0", seconds(new Asking(cluster.node(1).client("alice", "a")), "alice@" + SERVER));
+    void anOnlineAccountReportsZeroSeconds() throws Exception {
+        assertEquals("0", seconds(new IqRequester(cluster.node(1).client("alice", "a")), "alice@" + SERVER));
     }
 
     @Test
-    void strangersLearnNothingNotEvenWhoExists() throws Exception {
-        Asking asks = new Asking(cluster.node(1).client("alice", "a"));
+    void nonSubscribersCannotEvenLearnWhichAccountsExist() throws Exception {
+        IqRequester asks = new IqRequester(cluster.node(1).client("alice", "a"));
         asks.refused(Iq.Type.GET, "bob@" + SERVER, LAST, Condition.FORBIDDEN);
         asks.refused(Iq.Type.GET, "nobody@" + SERVER, LAST, Condition.FORBIDDEN);
     }
@@ -73,9 +73,9 @@ final class LastActivityTest {
     @Test
     void aResourceIsAskedByItsOwnAndNotByStrangers() throws Exception {
         Peer phone = cluster.node(1).client("alice", "phone");
-        Asking stranger = new Asking(cluster.node(0).client("bob", "b"));
-        stranger.refused(Iq.Type.GET, "alice@" + SERVER + "/phone", LAST, Condition.FORBIDDEN);
-        stranger.refused(Iq.Type.GET, "alice@" + SERVER + "/nothing", LAST, Condition.FORBIDDEN);
+        IqRequester unauthenticated = new IqRequester(cluster.node(0).client("bob", "b"));
+        unauthenticated.refused(Iq.Type.GET, "alice@" + SERVER + "/phone", LAST, Condition.FORBIDDEN);
+        unauthenticated.refused(Iq.Type.GET, "alice@" + SERVER + "/nothing", LAST, Condition.FORBIDDEN);
         phone.expectNothing();
         Peer desk = cluster.node(0).client("alice", "desk");
         desk.send(Iq.of(Iq.Type.GET, null, phone.jid, "1", Element.parse(LAST)));
@@ -84,16 +84,16 @@ final class LastActivityTest {
 
     @Test
     void theLastLogoutIsWrittenOnceForManyAndKnownToEveryNode() throws Exception {
-        cluster.node(0).client("bob", "first").breaks();
+        cluster.node(0).client("bob", "first").breakConnection();
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
-        bob.breaks();
+        bob.breakConnection();
         assertEquals(List.of(), cluster.node(1).tables.rows(TABLE), "nothing yet: it is collected");
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(1).tables.rows(TABLE).size(), "alice's login, bob's logout");
         long version = cluster.node(1).tables.rows(TABLE).get(0).version();
         assertEquals(version, cluster.node(1).tables.rows(TABLE).get(1).version(), "one command");
-        alice.breaks();
+        alice.breakConnection();
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(2).tables.rows(TABLE).size());
         cluster.timers.advance(Duration.ofSeconds(5));
@@ -115,18 +115,18 @@ final class LastActivityTest {
         alice.send(Presence.of(Presence.Type.SUBSCRIBE, null, Jid.of("bob@" + SERVER)));
         bob.expectPresence(Presence.Type.SUBSCRIBE, Jid.of("alice@" + SERVER));
         bob.send(Presence.of(Presence.Type.SUBSCRIBED, null, Jid.of("alice@" + SERVER)));
-        bob.closes();
+        bob.closeStream();
         cluster.settle();
         cluster.timers.advance(Duration.ofSeconds(2));
-        assertEquals("2", seconds(new Asking(alice), "bob@" + SERVER));
+        assertEquals("2", seconds(new IqRequester(alice), "bob@" + SERVER));
         cluster.timers.advance(Duration.ofMinutes(10));
         // Use a new connection, because the first one has been idle long enough to be pinged.
-        Asking later = new Asking(cluster.node(1).client("alice", "later"));
+        IqRequester later = new IqRequester(cluster.node(1).client("alice", "later"));
         assertEquals("602", seconds(later, "bob@" + SERVER), "when it is in the table alone");
     }
 
     @Test
-    void whatALostNodeHadNoTimeToTellTheLeaderWritesDown() throws Exception {
+    void theLeaderRecordsTheLogoutsOfALostNode() throws Exception {
         cluster.node(1).leads = true;
         cluster.node(0).client("bob", "b");
         cluster.kill(cluster.node(0));
@@ -136,7 +136,7 @@ final class LastActivityTest {
     }
 
     @Test
-    void ofAnAccountThatIsGoneNothingIsKept() throws Exception {
+    void nothingIsStoredForADeletedAccount() throws Exception {
         Peer bob = cluster.node(0).client("bob", "b");
         cluster.node(1).accounts.del("bob@" + SERVER).toCompletableFuture().get(90, TimeUnit.SECONDS);
         bob.ended();

@@ -34,7 +34,7 @@ final class MovedJidTest {
     }
 
     @Test
-    void whatIsOvertakenGoesBackToItsSender() throws Exception {
+    void anOvertakenStanzaIsBounced() throws Exception {
         Peer carol = cluster.node(0).client("carol", "c");
         cluster.node(1).client("bob", "b");
         cluster.node(1).jammed(true);
@@ -60,7 +60,7 @@ final class MovedJidTest {
     }
 
     @Test
-    void afterAWhileNothingIsUnderWay() throws Exception {
+    void theOrderGuardExpires() throws Exception {
         cluster.node(1).client("bob", "b");
         cluster.node(1).jammed(true);
         alice.chat(BOB, "first");

@@ -31,23 +31,23 @@ final class NodeLossTest {
         cluster.close();
     }
 
-    private static Peer tells(Peer sender, Jid to, Peer receiver) throws Exception {
+    private static Peer sendPresence(Peer sender, Jid to, Peer receiver) throws Exception {
         sender.send(Presence.of(Presence.Type.AVAILABLE, null, to));
         receiver.expectPresence(Presence.Type.AVAILABLE, sender.jid);
         return sender;
     }
 
     @Test
-    void whoHadThePresenceOfALostNodesSessionsIsTold() throws Exception {
+    void sessionsOfALostNodeBecomeUnavailable() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         Peer bridge = cluster.node(2).component("cb1");
         Peer dave = cluster.node(1).client("dave", "d");
         Peer alice = cluster.node(0).client("alice", "a");
         Peer carol = cluster.node(0).client("carol", "c");
         Peer lostBridge = cluster.node(0).component("cb2");
-        tells(alice, bob.jid, bob);
-        tells(alice, Jid.of("room@cb1.trestle.test/alice"), bridge);
-        tells(carol, bob.jid.bare(), bob);
+        sendPresence(alice, bob.jid, bob);
+        sendPresence(alice, Jid.of("room@cb1.trestle.test/alice"), bridge);
+        sendPresence(carol, bob.jid.bare(), bob);
         lostBridge.send(Presence.of(Presence.Type.AVAILABLE, Jid.of("room@cb2.trestle.test/x"), bob.jid));
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of("room@cb2.trestle.test/x"));
 
@@ -75,8 +75,8 @@ final class NodeLossTest {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");
         Peer alice = cluster.node(0).client("alice", "a");
-        tells(alice, Jid.of("room@cb1.trestle.test/alice"), active);
-        tells(bob, Jid.of("room@cb1.trestle.test/bob"), active);
+        sendPresence(alice, Jid.of("room@cb1.trestle.test/alice"), active);
+        sendPresence(bob, Jid.of("room@cb1.trestle.test/bob"), active);
         cluster.kill(cluster.node(0));
         for (int i = 0; i < 10; i++) {
             bob.chat(standby.jid, "before " + i);
@@ -96,7 +96,7 @@ final class NodeLossTest {
     void aConnectionThatCameLaterKnowsWhoIsGone() throws Exception {
         Peer first = cluster.node(1).component("cb1");
         Peer alice = cluster.node(0).client("alice", "a");
-        tells(alice, first.jid, first);
+        sendPresence(alice, first.jid, first);
         Peer second = cluster.node(2).component("cb1");
         // The presence tracking for the second node travels over the same bus, so it has arrived after one round trip.
         Peer carol = cluster.node(0).client("carol", "c");
@@ -115,7 +115,7 @@ final class NodeLossTest {
         for (int turn = 0; turn < 100_000 && !condition.getAsBoolean(); turn++) {
             for (TestCluster.Node node : cluster.nodes) {
                 for (var lane : node.lanes) {
-                    CompletableFuture.runAsync(() -> {}, lane).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    CompletableFuture.runAsync(() -> {}, lane).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 }
             }
         }
@@ -123,7 +123,7 @@ final class NodeLossTest {
     }
 
     @Test
-    void aStanzaIsSentAfterAReceiverThatMoved() throws Exception {
+    void aStanzaIsForwardedToARecipientThatMoved() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer old = cluster.node(1).client("alice", "a");
         // Node 2 lags and still sees Alice on node 1. Her new binding waits for node 2, but her stream already receives
@@ -146,22 +146,22 @@ final class NodeLossTest {
         assertEquals(1, cluster.node(1).counted("xmpp.route", "outcome", "sent-after"));
         assertTrue(!bound.isDone());
         cluster.log().lag(cluster.node(2).id, false);
-        bound.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        bound.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         bob.expectNothing();
     }
 
     @Test
-    void aStanzaForAReceiverThatIsNowhereComesBack() throws Exception {
+    void aStanzaForAnEndedSessionIsBounced() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer alice = cluster.node(1).client("alice", "a");
         cluster.log().lag(cluster.node(2).id, true);
-        alice.breaks();
+        alice.breakConnection();
         bob.message(Message.Type.NORMAL, alice.jid.toString(), "too late");
         bob.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, alice.jid.toString());
     }
 
     @Test
-    void presenceThatComesAfterTheEndIsTakenBack() throws Exception {
+    void latePresenceOfAnEndedSessionIsFollowedByUnavailable() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer alice = cluster.node(1).client("alice", "a");
         // The end of alice's session is in the log before her presence arrives at bob's node.
@@ -169,7 +169,7 @@ final class NodeLossTest {
         cluster.node(2).lanes.forEach(lane -> lane.execute(gate::join));
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         alice.expectNothing();
-        alice.breaks();
+        alice.breakConnection();
         assertNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
         gate.complete(null);
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
@@ -178,15 +178,15 @@ final class NodeLossTest {
     }
 
     @Test
-    void aGoodbyeThatTheEndOvertakesIsHeardOnce() throws Exception {
+    void lateUnavailablePresenceIsNotDuplicated() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer alice = cluster.node(1).client("alice", "a");
-        tells(alice, bob.jid, bob);
+        sendPresence(alice, bob.jid, bob);
         CompletableFuture<Void> gate = new CompletableFuture<>();
         cluster.node(2).lanes.forEach(lane -> lane.execute(gate::join));
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, bob.jid));
         alice.expectNothing();
-        alice.breaks();
+        alice.breakConnection();
         bob.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         gate.complete(null);
         Peer carol = cluster.node(1).client("carol", "c");
@@ -209,9 +209,9 @@ final class NodeLossTest {
         gate.complete(null);
         bob.expectPresence(Presence.Type.AVAILABLE, old.jid);
         bob.expectPresence(Presence.Type.UNAVAILABLE, old.jid);
-        tells(fresh, bob.jid, bob);
+        sendPresence(fresh, bob.jid, bob);
         bob.expectNothing();
-        fresh.breaks();
+        fresh.breakConnection();
         bob.expectPresence(Presence.Type.UNAVAILABLE, fresh.jid);
         bob.expectNothing();
     }
@@ -220,16 +220,16 @@ final class NodeLossTest {
     void theEndOfAnOlderSessionThatIsSeenLateDoesNotHideTheNewer() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer old = cluster.node(1).client("alice", "a");
-        tells(old, bob.jid, bob);
+        sendPresence(old, bob.jid, bob);
         bob.expectNothing();
         // Node 2 is cut off from the log, so that the binding does not wait for it. Bus frames still reach it.
         cluster.log().cut(cluster.node(2).id, true);
         Peer fresh = cluster.node(0).client("alice", "a");
-        tells(fresh, bob.jid, bob);
+        sendPresence(fresh, bob.jid, bob);
         bob.expectNothing();
         cluster.log().cut(cluster.node(2).id, false);
         bob.expectNothing();
-        fresh.breaks();
+        fresh.breakConnection();
         bob.expectPresence(Presence.Type.UNAVAILABLE, fresh.jid);
         bob.expectNothing();
     }

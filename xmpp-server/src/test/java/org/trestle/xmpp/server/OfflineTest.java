@@ -54,10 +54,10 @@ final class OfflineTest {
                 .accounts
                 .add(jid, "a password that is good", false)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    private int kept() {
+    private int stored() {
         return cluster.node(2).tables.rows(TABLE).size();
     }
 
@@ -89,19 +89,19 @@ final class OfflineTest {
     /**
      * Expects the ping that a silent client gets after its offline messages. Answering it confirms that they were read.
      */
-    private Iq question(Peer peer) throws Exception {
+    private Iq expectPing(Peer peer) throws Exception {
         pass(peer, 36);
-        Iq question = assertInstanceOf(Iq.class, peer.expect());
-        assertEquals(Iq.Type.GET, question.type());
-        assertNotNull(question.child("ping", "urn:xmpp:ping"));
-        return question;
+        Iq expectPing = assertInstanceOf(Iq.class, peer.expect());
+        assertEquals(Iq.Type.GET, expectPing.type());
+        assertNotNull(expectPing.child("ping", "urn:xmpp:ping"));
+        return expectPing;
     }
 
     private Peer answer(Peer peer) throws Exception {
-        return peer.send(question(peer).result());
+        return peer.send(expectPing(peer).result());
     }
 
-    private void got(Peer peer, String... bodies) throws Exception {
+    private void expectAndConfirm(Peer peer, String... bodies) throws Exception {
         for (String body : bodies) {
             peer.expectMessage(body);
         }
@@ -110,7 +110,7 @@ final class OfflineTest {
 
     /** A correction must not arrive before the message that it corrects. */
     @Test
-    void whatIsSaidNowComesBehindAllThatHasWaited() throws Exception {
+    void newMessagesFollowAllOfflineMessages() throws Exception {
         for (int i = 0; i < 150; i++) {
             alice.chat(Jid.of(BOB), "old " + i);
         }
@@ -125,12 +125,12 @@ final class OfflineTest {
     }
 
     @Test
-    void theyComeOnceAndInOrderWhenSomebodyIsThereOnAnyNode() throws Exception {
+    void offlineMessagesArriveOnceAndInOrderOnAnyNode() throws Exception {
         cluster.timers.advance(Duration.ofSeconds(61).plusMillis(5));
         chats("one");
         cluster.timers.advance(Duration.ofSeconds(1));
         chats("two", "three");
-        assertEquals(3, kept());
+        assertEquals(3, stored());
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         Message one = bob.expectMessage("one");
         assertEquals(alice.jid, one.from());
@@ -140,9 +140,9 @@ final class OfflineTest {
         assertEquals("1970-01-01T00:01:01.005Z", delay(one).attribute("stamp"));
         assertEquals("1970-01-01T00:01:02.005Z", delay(bob.expectMessage("two")).attribute("stamp"));
         delay(bob.expectMessage("three"));
-        assertEquals(3, kept());
+        assertEquals(3, stored());
         answer(bob).expectNothing();
-        assertEquals(0, kept());
+        assertEquals(0, stored());
         assertEquals(0, cluster.node(0).tables.rows("of-account.offline-taker").size());
         Peer second = cluster.node(2).client("bob", "second").available(1);
         second.expectPresence(Presence.Type.AVAILABLE, bob.jid);
@@ -152,7 +152,7 @@ final class OfflineTest {
     }
 
     @Test
-    void onlyWhatPeopleWantToReadIsKept() throws Exception {
+    void onlyEligibleMessagesAreStored() throws Exception {
         Element body = Element.of("body", Namespaces.CLIENT).text("x").build();
         Element composing =
                 Element.of("composing", "http://jabber.org/protocol/chatstates").build();
@@ -169,7 +169,7 @@ final class OfflineTest {
         alice.expectError(Condition.SERVICE_UNAVAILABLE, BOB);
         alice.message(Message.Type.NORMAL, BOB + "/gone", "to a resource");
         alice.expectError(Condition.SERVICE_UNAVAILABLE, BOB + "/gone");
-        assertEquals(0, kept());
+        assertEquals(0, stored());
         alice.message(Message.Type.CHAT, BOB + "/gone", "chat");
         alice.message(Message.Type.NORMAL, BOB, "normal");
         alice.send(Message.of(Message.Type.CHAT, null, bob, body, composing));
@@ -177,14 +177,14 @@ final class OfflineTest {
         Peer there = cluster.node(0).client("bob", "b").available(0);
         assertEquals(Jid.of(BOB + "/gone"), there.expectMessage("chat").to());
         assertEquals(Message.Type.NORMAL, there.expectMessage("normal").type());
-        got(there, "x");
+        expectAndConfirm(there, "x");
     }
 
     @Test
-    void nothingIsKeptForWhoDoesNotExist() throws Exception {
+    void nothingIsStoredForAnUnknownAccount() throws Exception {
         alice.chat(Jid.of("nobody@trestle.test"), "hello");
         alice.expectError(Condition.SERVICE_UNAVAILABLE, "nobody@trestle.test");
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
@@ -196,7 +196,7 @@ final class OfflineTest {
         alice.expectError(Condition.SERVICE_UNAVAILABLE, BOB);
         alice.chat(Jid.of("carol@trestle.test"), "somebody else");
         alice.expectNothing();
-        assertEquals(201, kept());
+        assertEquals(201, stored());
         assertEquals(1.0, cluster.node(0).counted("xmpp.offline.refused"));
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         pass(bob, 1);
@@ -204,7 +204,7 @@ final class OfflineTest {
             bob.expectMessage("body " + i);
         }
         answer(bob).expectNothing();
-        assertEquals(1, kept());
+        assertEquals(1, stored());
     }
 
     @Test
@@ -216,7 +216,7 @@ final class OfflineTest {
         chats("a short one fits");
         alice.chat(Jid.of(BOB), "y".repeat(300_000));
         alice.expectError(Condition.SERVICE_UNAVAILABLE, BOB);
-        assertEquals(5, kept());
+        assertEquals(5, stored());
     }
 
     @Test
@@ -224,14 +224,14 @@ final class OfflineTest {
         Peer quiet = cluster.node(1).client("bob", "quiet").available(-1);
         chats("hello");
         quiet.expectNothing();
-        assertEquals(1, kept());
+        assertEquals(1, stored());
         quiet.available(0);
-        got(quiet, "hello");
-        assertEquals(0, kept());
+        expectAndConfirm(quiet, "hello");
+        assertEquals(0, stored());
     }
 
     @Test
-    void whatIsStoredTooLateFindsWhoIsThere() throws Exception {
+    void aMessageStoredAfterTheLoginIsDelivered() throws Exception {
         // A sender's node that has not yet seen the recipient become available stores the message.
         Peer bob = cluster.node(1).client("bob", "b");
         cluster.log().lag(cluster.node(0).id, true);
@@ -240,77 +240,77 @@ final class OfflineTest {
         alice.chat(Jid.of(BOB), "late");
         alice.expectNothing();
         cluster.log().lag(cluster.node(0).id, false);
-        got(bob, "late");
+        expectAndConfirm(bob, "late");
     }
 
     @Test
-    void whoDiesWhileReadingLeavesThemToTheNextAndTheyDoNotGrow() throws Exception {
+    void unconfirmedMessagesAreRedeliveredUnchanged() throws Exception {
         chats("one", "two");
         Peer first = cluster.node(1).client("bob", "b");
         first.enable(true, 30);
         first.available(0);
         String once = first.expectMessage("one").content().xml();
         first.expectMessage("two");
-        question(first);
-        first.breaks();
+        expectPing(first);
+        first.breakConnection();
         cluster.timers.advance(Duration.ofSeconds(31));
         first.on(() -> true);
         assertEquals(0, cluster.node(0).directory.bindings(BOB).size());
         chats("three");
-        assertEquals(3, kept());
+        assertEquals(3, stored());
         Peer next = cluster.node(2).client("bob", "c").available(0);
         assertEquals(once, next.expectMessage("one").content().xml());
-        got(next, "two", "three");
-        assertEquals(0, kept());
+        expectAndConfirm(next, "two", "three");
+        assertEquals(0, stored());
     }
 
     /** Scripts log in, read and close their stream without answering pings. */
     @Test
-    void whoEndsTheStreamInOrderHasReadThem() throws Exception {
+    void aGracefulCloseConfirmsDelivery() throws Exception {
         chats("one", "two");
         Peer script = cluster.node(1).client("bob", "script").available(0);
         script.expectMessage("one");
         script.expectMessage("two");
-        script.closes();
-        assertEquals(0, kept());
+        script.closeStream();
+        assertEquals(0, stored());
         cluster.node(2).client("bob", "b").available(0).expectNothing();
     }
 
     @Test
-    void whoSaysSomethingLaterIsNotAsked() throws Exception {
+    void laterActivityConfirmsDelivery() throws Exception {
         chats("one");
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         bob.expectMessage("one");
         // The client may have sent this before it read the message.
         bob.expectNothing();
         pass(bob, 2);
-        assertEquals(1, kept());
+        assertEquals(1, stored());
         pass(bob, 4);
         bob.expectNothing();
         pass(bob, 60);
         bob.expectNothing();
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
-    void whoAcknowledgesIsNotAsked() throws Exception {
+    void anAcknowledgementConfirmsDelivery() throws Exception {
         chats("one");
         Peer bob = cluster.node(1).client("bob", "b");
         bob.enable(true, 30);
         bob.available(0);
         bob.expectMessage("one");
         pass(bob, 8);
-        assertEquals(1, kept(), "it may be on its way");
+        assertEquals(1, stored(), "it may be on its way");
         // The count covers the client's own presence and the message.
         bob.on(() -> bob.management().acknowledged(2));
         pass(bob, 5);
-        assertEquals(0, kept());
+        assertEquals(0, stored());
         bob.expectNothing();
     }
 
     /** The client always has at least one unacknowledged stanza. */
     @Test
-    void whoIsWrittenToAllTheTimeHasReadThemToo() throws Exception {
+    void deliveryIsConfirmedDespiteContinuousTraffic() throws Exception {
         chats("one");
         Peer bob = cluster.node(1).client("bob", "b");
         bob.enable(false, 0);
@@ -320,17 +320,17 @@ final class OfflineTest {
         bob.expectMessage("two");
         assertEquals(null, bob.acknowledge(2));
         pass(bob, 6);
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
-    void whoIsThereTakesOverFromWhoDied() throws Exception {
+    void anotherResourceTakesOverFromAFailedOne() throws Exception {
         chats("one", "two");
         Peer first = cluster.node(1).client("bob", "b").available(0);
         Peer second = cluster.node(2).client("bob", "c");
         first.expectMessage("one");
         first.expectMessage("two");
-        question(first);
+        expectPing(first);
         second.available(0);
         second.expectPresence(Presence.Type.AVAILABLE, first.jid);
         second.expectNothing();
@@ -347,11 +347,11 @@ final class OfflineTest {
         }
         assertEquals(List.of("one", "two"), came);
         answer(second).expectNothing();
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
-    @Timeout(TestCluster.PATIENCE_SECONDS)
+    @Timeout(TestCluster.TIMEOUT_SECONDS)
     void oneOfSeveralThatComeTogetherGetsAll() throws Exception {
         chats("one", "two", "three");
         Peer[] peers = new Peer[3];
@@ -389,7 +389,7 @@ final class OfflineTest {
             }
         }
         answer(takers.iterator().next()).expectNothing();
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
@@ -397,7 +397,7 @@ final class OfflineTest {
         chats("one");
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
-        got(cluster.node(1).client("bob", "b").available(0), "one");
+        expectAndConfirm(cluster.node(1).client("bob", "b").available(0), "one");
     }
 
     @Test
@@ -415,10 +415,10 @@ final class OfflineTest {
         }
         alice.chat(Jid.of(BOB), "hello");
         alice.expectError(Condition.RESOURCE_CONSTRAINT, BOB);
-        assertEquals(others, kept());
+        assertEquals(others, stored());
         assertTrue(commit(Change.of().delete(TABLE, "other0@trestle.test/1")));
         chats("there is room again");
-        assertEquals(others, kept());
+        assertEquals(others, stored());
     }
 
     private boolean commit(Change.Builder change) throws Exception {
@@ -427,7 +427,7 @@ final class OfflineTest {
                     .tables
                     .commit(change.build())
                     .toCompletableFuture()
-                    .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS)
+                    .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .applied();
         } catch (ExecutionException refused) {
             assertInstanceOf(StateFullException.class, refused.getCause());
@@ -440,11 +440,11 @@ final class OfflineTest {
         cluster.log().cut(cluster.node(0).id, true);
         alice.chat(Jid.of(BOB), "hello");
         alice.expectError(Condition.RECIPIENT_UNAVAILABLE, BOB);
-        assertEquals(0, kept());
+        assertEquals(0, stored());
     }
 
     @Test
-    void whoIsBlockedMeanwhileIsNotHeard() throws Exception {
+    void messagesOfASenderBlockedLaterAreNotDelivered() throws Exception {
         chats("one");
         Peer carol = cluster.node(0).client("carol", "c");
         carol.chat(Jid.of(BOB), "two");
@@ -462,30 +462,30 @@ final class OfflineTest {
                         .build()));
         bob.expectIq(Iq.Type.RESULT, "block");
         bob.available(0);
-        got(bob, "two");
-        assertEquals(0, kept());
+        expectAndConfirm(bob, "two");
+        assertEquals(0, stored());
     }
 
     @Test
-    void theyGoWithTheAccount() throws Exception {
+    void offlineMessagesAreDeletedWithTheAccount() throws Exception {
         chats("one", "two");
-        assertEquals(2, kept());
-        cluster.node(1).accounts.del(BOB).toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
-        assertEquals(0, kept());
+        assertEquals(2, stored());
+        cluster.node(1).accounts.del(BOB).toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertEquals(0, stored());
         account(BOB);
         cluster.node(1).client("bob", "b").available(0).expectNothing();
     }
 
     @Test
-    void whatCannotBeReadStopsNothing() throws Exception {
+    void anUnreadableRowDoesNotBlockDelivery() throws Exception {
         cluster.node(1)
                 .tables
                 .commit(Change.of().put(TABLE, BOB + "/odd", new byte[] {99}).build())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         chats("one");
-        got(cluster.node(1).client("bob", "b").available(0), "one");
-        assertEquals(0, kept());
+        expectAndConfirm(cluster.node(1).client("bob", "b").available(0), "one");
+        assertEquals(0, stored());
     }
 
     @Test

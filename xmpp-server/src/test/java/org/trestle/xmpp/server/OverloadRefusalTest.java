@@ -34,12 +34,12 @@ final class OverloadRefusalTest extends WebServers {
         try (Wire established = Wire.client(clients(0), "bob", "b")) {
             busy.fill(loops.next());
             try (Wire refused = new Wire(clients(0))) {
-                refused.say("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'"
+                refused.send("<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'"
                         + " version='1.0' to='" + TestCluster.DOMAIN + "'>");
                 refused.until("<stream:error><resource-constraint .*</stream:stream>");
             }
             established
-                    .say("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>")
+                    .send("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>")
                     .until("type='result'");
             afterQueueing(() -> Wire.client(clients(0), "alice", "a")).close();
         }
@@ -50,7 +50,7 @@ final class OverloadRefusalTest extends WebServers {
         busy.fill(loops.next());
         try (Wire bridge = Wire.component(components(0), "cb1", "secret-of-cb1")) {
             String self = "a@cb1." + TestCluster.DOMAIN;
-            bridge.say("<message from='" + self + "' to='" + self + "'><body>here</body></message>")
+            bridge.send("<message from='" + self + "' to='" + self + "'><body>here</body></message>")
                     .until("<body>here</body>");
         }
     }
@@ -59,7 +59,7 @@ final class OverloadRefusalTest extends WebServers {
     void webSocket() throws Exception {
         busy.fill(loops.next());
         try (Wire refused = new Wire(new InetSocketAddress("127.0.0.1", port(0)))) {
-            refused.say(
+            refused.send(
                     "GET /xmpp-websocket HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
                             + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n"
                             + "Sec-WebSocket-Protocol: xmpp\r\n\r\n");
@@ -83,12 +83,12 @@ final class OverloadRefusalTest extends WebServers {
     @Test
     void aClientWhoseResumableStreamBrokePassesTheFullQueue() throws Exception {
         Wire first = Wire.client(clients(0), "alice", "a");
-        first.say("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
+        first.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
         busy.fill(loops.next());
         InetSocketAddress address = new InetSocketAddress("127.0.0.1", 1);
         assertTrue(busy.gate.refuses(address, false));
 
-        first.breaks();
+        first.abort();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (busy.gate.refuses(address, false)) {
             assertTrue(System.nanoTime() < deadline, "the address is not preferred");

@@ -30,14 +30,14 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BindResult;
-import org.trestle.xmpp.stream.BufferWatch;
-import org.trestle.xmpp.stream.ComponentVerdict;
+import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.StreamManagement;
 import org.trestle.xmpp.stream.WebQuery;
-import org.trestle.xmpp.stream.WriteWatch;
+import org.trestle.xmpp.stream.WriteListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -68,11 +68,11 @@ final class Peer {
      * Whether the stream was dropped while it was dispatching a stanza. A real stream may have more stanzas to
      * dispatch.
      */
-    volatile boolean torn;
+    volatile boolean droppedDuringDispatch;
 
     private volatile boolean endedItself;
-    private @Nullable WriteWatch watch;
-    private @Nullable BufferWatch buffers;
+    private @Nullable WriteListener watch;
+    private @Nullable BufferListener buffers;
 
     /** The bytes that the peer has not read; negative while it reads. */
     private long unread = -1;
@@ -103,7 +103,7 @@ final class Peer {
     }
 
     BindResult bind(TestCluster.Node node, @Nullable String resource) throws Exception {
-        return login(node, resource).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return login(node, resource).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Starts binding a resource without waiting for the result. */
@@ -116,24 +116,24 @@ final class Peer {
 
     static Peer attach(TestCluster.Node node, EventLoop loop, DomainJid domain, String secret) throws Exception {
         Peer peer = new Peer(loop, domain);
-        peer.listener = assertInstanceOf(ComponentVerdict.Accepted.class, peer.handshake(node, secret))
+        peer.listener = assertInstanceOf(ComponentHandshakeResult.Accepted.class, peer.handshake(node, secret))
                 .listener();
         return peer;
     }
 
-    ComponentVerdict handshake(TestCluster.Node node, String secret) throws Exception {
+    ComponentHandshakeResult handshake(TestCluster.Node node, String secret) throws Exception {
         String streamId = "stream-" + number;
         String digest = TestCluster.digest(streamId, secret);
         Connection stream = new Connection();
         return CompletableFuture.supplyAsync(
                         () -> node.core.components().handshake(stream, jid.domain(), streamId, digest), loop)
                 .thenCompose(stage -> stage)
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Runs a task on the peer's event loop and waits for its result. */
     <T> T on(Supplier<T> task) throws Exception {
-        return CompletableFuture.supplyAsync(task, loop).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return CompletableFuture.supplyAsync(task, loop).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Sends a whitespace keepalive. */
@@ -149,7 +149,7 @@ final class Peer {
             if (!abandoned) {
                 assertNotNull(above);
                 above.stanza(stanza);
-                torn |= abandoned;
+                droppedDuringDispatch |= abandoned;
             }
         });
         return this;
@@ -188,7 +188,7 @@ final class Peer {
     }
 
     Stanza expect() throws Exception {
-        Stanza stanza = inbox.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        Stanza stanza = inbox.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(stanza, jid + " waited in vain");
         return stanza;
     }
@@ -274,7 +274,7 @@ final class Peer {
     /** Waits for the stream to end, and returns its stream error or null if there was none. */
     @Nullable
     StreamError ended() throws Exception {
-        return ended.get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return ended.get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     boolean isEnded() {
@@ -283,7 +283,7 @@ final class Peer {
 
     /** Waits until the server pauses or resumes reading, and returns whether it now reads. */
     boolean reading() throws Exception {
-        Boolean on = readings.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        Boolean on = readings.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         assertNotNull(on, "reading was not changed");
         return on;
     }
@@ -306,7 +306,7 @@ final class Peer {
     }
 
     /** Keeps all further output from reaching the socket, until the connection breaks. */
-    Peer sticks() throws Exception {
+    Peer blockWrites() throws Exception {
         on(() -> stuck = new ArrayList<>());
         return this;
     }
@@ -327,7 +327,7 @@ final class Peer {
     }
 
     /** Breaks the connection without ending the stream. */
-    Peer breaks() throws Exception {
+    Peer breakConnection() throws Exception {
         on(() -> {
             over(null, true);
             return true;
@@ -337,7 +337,7 @@ final class Peer {
     }
 
     /** The client ends its stream. */
-    Peer closes() throws Exception {
+    Peer closeStream() throws Exception {
         on(() -> {
             endedItself = open;
             over(null, false);
@@ -372,12 +372,12 @@ final class Peer {
 
     /** Sends a client state indication (XEP-0352). */
     Peer nonza(String name) throws Exception {
-        assertEquals(true, nonzaTaken(Element.of(name, "urn:xmpp:csi:0").build()));
+        assertEquals(true, isNonzaHandled(Element.of(name, "urn:xmpp:csi:0").build()));
         return this;
     }
 
     /** Sends a nonza and returns whether the server recognizes it. */
-    boolean nonzaTaken(Element element) throws Exception {
+    boolean isNonzaHandled(Element element) throws Exception {
         return on(() -> {
             StreamListener above = listener;
             assertNotNull(above);
@@ -400,7 +400,7 @@ final class Peer {
     CompletableFuture<Integer> safe() throws Exception {
         CompletableFuture<Integer> answer = new CompletableFuture<>();
         on(() -> {
-            management().whenSafe(answer::complete);
+            management().whenDurable(answer::complete);
             return true;
         });
         return answer;
@@ -417,7 +417,7 @@ final class Peer {
 
     /** Resumes this peer's session on the new connection {@code fresh}. */
     ResumeResult resume(TestCluster.Node node, Peer fresh, String id, int count) throws Exception {
-        ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        ResumeResult result = resuming(node, fresh, id, count).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (result instanceof ResumeResult.Resumed resumed) {
             fresh.listener = resumed.listener();
         }
@@ -434,7 +434,7 @@ final class Peer {
             // Like a real stream, report the close in the next event loop iteration.
             loop.execute(() -> {
                 if (watch != null) {
-                    watch.over();
+                    watch.connectionClosed();
                 }
                 StreamListener above = listener;
                 if (above != null && broken) {
@@ -453,7 +453,7 @@ final class Peer {
         }
 
         @Override
-        public void request() {
+        public void requestAcknowledgement() {
             requests.add(true);
         }
 
@@ -516,12 +516,12 @@ final class Peer {
         }
 
         @Override
-        public void watch(WriteWatch other) {
+        public void watch(WriteListener other) {
             watch = other;
         }
 
         @Override
-        public void watchBuffers(BufferWatch other) {
+        public void watchBuffers(BufferListener other) {
             buffers = other;
         }
 
@@ -536,7 +536,7 @@ final class Peer {
         }
 
         @Override
-        public boolean heard() {
+        public boolean receivedSinceLastCheck() {
             return heard.getAndSet(false);
         }
 

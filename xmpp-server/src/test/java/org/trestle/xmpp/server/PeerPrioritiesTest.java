@@ -18,7 +18,8 @@ final class PeerPrioritiesTest {
                     .get();
 
             assertEquals(
-                    Priority.ANONYMOUS, conference.person(0, "call").endpoint().priority());
+                    Priority.ANONYMOUS,
+                    conference.participant(0, "call").endpoint().priority());
             assertEquals(
                     Priority.ANONYMOUS, node.client("visitor", "v").endpoint().priority());
             assertEquals(Priority.ACCOUNT, node.client("alice", "a").endpoint().priority());

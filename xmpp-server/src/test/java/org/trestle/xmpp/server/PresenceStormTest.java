@@ -24,13 +24,13 @@ final class PresenceStormTest {
 
     private final Map<Integer, Live> live = new HashMap<>();
     // For each recipient, the senders whose presence it has.
-    private final Map<Peer, Set<Peer>> told = new HashMap<>();
+    private final Map<Peer, Set<Peer>> sendersByRecipient = new HashMap<>();
     private Random random;
     private TestCluster cluster;
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void everyEndIsHeardOnce(long seed) throws Exception {
+    void everySessionEndIsReportedOnce(long seed) throws Exception {
         random = new Random(seed);
         try (TestCluster opened = new TestCluster(3)) {
             cluster = opened;
@@ -53,10 +53,10 @@ final class PresenceStormTest {
             connect(from);
         } else if (kind == 2) {
             Peer peer = live.remove(from).peer();
-            peer.breaks();
+            peer.breakConnection();
             end(Set.of(peer));
         } else if (live.containsKey(to) && from != to) {
-            tell(live.get(from).peer(), live.get(to).peer(), kind > 4);
+            sendPresence(live.get(from).peer(), live.get(to).peer(), kind > 4);
         }
     }
 
@@ -68,22 +68,22 @@ final class PresenceStormTest {
         Live before = live.remove(account);
         Peer peer = node.client("user" + account, "r");
         live.put(account, new Live(peer, node));
-        told.put(peer, new HashSet<>());
+        sendersByRecipient.put(peer, new HashSet<>());
         if (before != null) {
             before.peer().ended();
             end(Set.of(before.peer()));
         }
     }
 
-    private void tell(Peer from, Peer to, boolean available) throws Exception {
+    private void sendPresence(Peer from, Peer to, boolean available) throws Exception {
         Presence.Type type = available ? Presence.Type.AVAILABLE : Presence.Type.UNAVAILABLE;
         from.send(Presence.of(type, null, to.jid));
         to.expectPresence(type, from.jid);
         to.expectNothing();
         if (available) {
-            told.get(to).add(from);
+            sendersByRecipient.get(to).add(from);
         } else {
-            told.get(to).remove(from);
+            sendersByRecipient.get(to).remove(from);
         }
     }
 
@@ -98,8 +98,8 @@ final class PresenceStormTest {
 
     /** Expects unavailable presence of these peers, in any order, at exactly the recipients that had their presence. */
     private void end(Set<Peer> gone) throws Exception {
-        told.keySet().removeAll(gone);
-        for (Map.Entry<Peer, Set<Peer>> entry : told.entrySet()) {
+        sendersByRecipient.keySet().removeAll(gone);
+        for (Map.Entry<Peer, Set<Peer>> entry : sendersByRecipient.entrySet()) {
             List<Jid> heard = new ArrayList<>();
             entry.getValue().removeIf(sender -> gone.contains(sender) && heard.add(sender.jid));
             entry.getKey().expectPresences(Presence.Type.UNAVAILABLE, heard.toArray(Jid[]::new));

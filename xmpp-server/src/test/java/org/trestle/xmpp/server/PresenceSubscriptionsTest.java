@@ -65,7 +65,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         alice.send(new Presence(Presence.Type.SUBSCRIBE, BOB, null, "ask1", "de", Payload.of(nick)));
         pushed(alice);
         for (int login = 0; login < 2; login++) {
-            bob.breaks();
+            bob.breakConnection();
             bob = cluster.node(login).client("bob", "b" + login);
             bob.send(Presence.of(Presence.Type.AVAILABLE, null, null));
             bob.expectPresence(Presence.Type.AVAILABLE, bob.jid);
@@ -94,7 +94,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
     }
 
     @Test
-    void subscriptionsToADomainThatIsNotReachedComeBack() throws Exception {
+    void subscriptionsToAnUnreachableDomainAreBounced() throws Exception {
         Peer alice = interested(0, "alice", "home");
         Jid nurse = Jid.of("nurse@far.example");
         alice.send(Presence.of(Presence.Type.SUBSCRIBE, null, nurse));
@@ -127,18 +127,18 @@ final class PresenceSubscriptionsTest extends RosterHarness {
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
         alice.send(Presence.of(type, null, BOB));
         assertEquals("<item jid='bob@trestle.test' subscription='" + left + "'/>", pushed(alice));
-        Peer told = type == Presence.Type.UNSUBSCRIBED ? bob : alice;
+        Peer received = type == Presence.Type.UNSUBSCRIBED ? bob : alice;
         Jid gone = type == Presence.Type.UNSUBSCRIBED ? alice.jid : bob.jid;
         boolean[] came = new boolean[2];
-        int expected = told == bob ? 3 : 1;
+        int expected = received == bob ? 3 : 1;
         for (int i = 0; i < expected; i++) {
-            if (told.expect() instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
+            if (received.expect() instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
                 assertEquals(gone, presence.from());
                 came[0] = true;
             }
         }
         assertTrue(came[0]);
-        if (told == alice) {
+        if (received == alice) {
             subscription(bob, type, ALICE);
             assertEquals("<item jid='alice@trestle.test' subscription='" + right + "'/>", pushed(bob));
         }
@@ -148,7 +148,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
     }
 
     @Test
-    void whoIsRemovedFromTheRosterIsUnsubscribedBothWays() throws Exception {
+    void removingAContactCancelsBothSubscriptions() throws Exception {
         Peer alice = interested(0, "alice", "a");
         Peer bob = interested(1, "bob", "b");
         befriend(alice, bob);
@@ -205,7 +205,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
                     .accounts
                     .add(account.toString(), "a password that is good", false)
                     .toCompletableFuture()
-                    .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
         Peer alice = interested(0, "alice", "a");
         Peer bob = interested(1, "bob", "b");
@@ -214,7 +214,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
                 .accounts
                 .del(ALICE.toString())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         cluster.timers.advance(Duration.ofSeconds(4));
         subscription(bob, Presence.Type.UNSUBSCRIBE, ALICE);
         subscription(bob, Presence.Type.UNSUBSCRIBED, ALICE);

@@ -62,7 +62,7 @@ final class PresenceTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void whoComesIsSeenAndSeesThoseWhoAreThere(int node) throws Exception {
+    void initialPresenceIsBroadcastAndProbesContacts(int node) throws Exception {
         Peer carol = cluster.node(2).client("carol", "c").available(0);
         Peer bob = cluster.node(node).client("bob", "b").available(5);
         bob.send(show("dnd"));
@@ -88,7 +88,7 @@ final class PresenceTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aChangeIsToldToSubscribersAndOwnResources(int node) throws Exception {
+    void anUpdateReachesSubscribersAndOwnResources(int node) throws Exception {
         Peer alice = cluster.node(0).client("alice", "a").available(0);
         Peer other = cluster.node(1).client("alice", "other").available(0);
         alice.expectPresence(Presence.Type.AVAILABLE, other.jid);
@@ -111,7 +111,7 @@ final class PresenceTest {
     // 4.5: unavailable
 
     @Test
-    void whoSaysGoodbyeIsGoneForEverybodyOnce() throws Exception {
+    void unavailablePresenceReachesEveryRecipientOnce() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a").available(0);
         alice.expectNothing();
         Peer bob = cluster.node(1).client("bob", "b").available(0);
@@ -131,20 +131,20 @@ final class PresenceTest {
             assertEquals("bye", gone.child("status", Namespaces.CLIENT).text());
         }
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, null));
-        alice.breaks();
+        alice.breakConnection();
         bob.expectNothing();
         carol.expectNothing();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"breaks", "dies"})
-    void whoGoesWithoutAWordIsGoneForSubscribers(String how) throws Exception {
+    void anAbruptDisconnectSendsUnavailablePresence(String how) throws Exception {
         Peer alice = cluster.node(0).client("alice", "a").available(0);
         alice.expectNothing();
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
         if (how.equals("breaks")) {
-            alice.breaks();
+            alice.breakConnection();
         } else {
             cluster.kill(cluster.node(0));
             cluster.declareLost(cluster.node(0));
@@ -170,7 +170,7 @@ final class PresenceTest {
         // Directed presence does not make the session available to others.
         Peer bob = cluster.node(1).client("bob", "b").available(0);
         bob.expectNothing();
-        alice.breaks();
+        alice.breakConnection();
         carol.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         bob.expectNothing();
     }

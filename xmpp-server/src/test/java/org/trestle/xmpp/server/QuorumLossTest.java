@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -32,19 +32,19 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** Order, duplicates and resumption when the quorum is lost, when two nodes fail, and when a commit arrives late. */
-final class QuorumLossTest extends ThreeHeirs {
+final class QuorumLossTest extends ReplicatedClusterFixture {
     private static final String ALICE = "alice@trestle.test";
 
     /** Joins both users to the room and returns alice's resumption ID. */
     private String meet() throws Exception {
         for (Peer peer : List.of(bob, alice)) {
-            RoomPeople.enter(peer, peer.jid.local());
+            RoomClients.enter(peer, peer.jid.local());
             cluster.settle();
             while (!(peer.expect() instanceof Message)) {
                 // The subject ends the join.
             }
             if (peer == bob) {
-                RoomPeople.configure(bob);
+                RoomClients.configure(bob);
             }
         }
         bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
@@ -74,7 +74,7 @@ final class QuorumLossTest extends ThreeHeirs {
     }
 
     private void await(BooleanSupplier condition) throws Exception {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.PATIENCE_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         do {
             assertTrue(System.nanoTime() < end, "the condition did not become true");
             cluster.settleAll();
@@ -117,7 +117,7 @@ final class QuorumLossTest extends ThreeHeirs {
                 .accounts
                 .add(jid, "secret", false)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @ParameterizedTest
@@ -139,7 +139,7 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aCommitOfALostNodeHasNoEffectAfterItsClientHasResumed() throws Exception {
         String id = meet();
-        Element x = RoomPeople.x();
+        Element x = RoomClients.x();
         Jid other = Jid.of("other@conference.trestle.test/alice");
         Presence join = Presence.of(Presence.Type.AVAILABLE, null, other, x);
         sendWithoutQuorum(List.of(join));
@@ -260,16 +260,16 @@ final class QuorumLossTest extends ThreeHeirs {
         Peer dave = survivor.client("dave", "d");
         String carols = enabled(carol);
         String id = meet();
-        loses(first);
+        loseNode(first);
         cluster.settle();
         TestCluster.Node second = cluster.node(3 - first);
         cluster.kill(second);
-        survivor.unconfirmed = true;
+        survivor.standbyAcksBlocked = true;
         carol.chat(alice.jid, "withheld");
         cluster.settle();
         survivor.serve(false);
         cluster.settle();
-        survivor.unconfirmed = false;
+        survivor.standbyAcksBlocked = false;
 
         cluster.addNode();
         if (lostBeforeRecovery) {
@@ -293,8 +293,8 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aNodeThatIsFencedWithoutAStandbyKeepsItsSessions() throws Exception {
         String id = meet();
-        loses(1);
-        loses(2);
+        loseNode(1);
+        loseNode(2);
         sendWithoutQuorum(List.of(said("1"), said("2")));
         quorumReturns();
 
@@ -308,11 +308,11 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aNodeThatHasRestartedDoesNotRepeatRoomMessagesThatAreSentAgain() throws Exception {
         String id = meet();
-        cluster.node(0).swallows = frame -> true;
+        cluster.node(0).dropsFrames = frame -> true;
         alice.send(said("1")).send(said("2"));
         bob.expectMessage("1");
         bob.expectMessage("2");
-        loses(0);
+        loseNode(0);
         cluster.addNode();
 
         Peer again = resumed(alice, 3, id, 0, 0);
@@ -341,7 +341,7 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aMoveThatCommitsAfterItsTimeoutDoesNotEndTheSession() throws Exception {
         String id = meet();
-        loses(0);
+        loseNode(0);
         TestCluster.Node next = cluster.node(2);
         cluster.settle();
         cluster.log().stall(next.id);
@@ -362,7 +362,7 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aNodeThatIsFencedWhileItFetchesTheReplicaKeepsTheSession() throws Exception {
         String id = meet();
-        loses(0);
+        loseNode(0);
         TestCluster.Node standby = cluster.node(1);
         TestCluster.Node next = cluster.node(2);
         Function<byte[], CompletionStage<byte[]>> answer = standby.answers.get("session-copy");
@@ -403,7 +403,7 @@ final class QuorumLossTest extends ThreeHeirs {
     @Test
     void aSecondAttemptToResumeRunsOnTheEventLoopOfTheSession() throws Exception {
         String id = resumable();
-        loses(0);
+        loseNode(0);
         cluster.settle();
         TestCluster.Node next = cluster.node(2);
         EventLoop loop = cluster.loop();
@@ -438,7 +438,7 @@ final class QuorumLossTest extends ThreeHeirs {
         alice.send(status("1")).send(status("2"));
         await(() -> cluster.log().held(cluster.node(0).id) > 0);
         Peer next = cluster.node(2).client("alice", "a");
-        RoomPeople.enter(next, "alice");
+        RoomClients.enter(next, "alice");
         next.send(said("end"));
         transcript(next);
 

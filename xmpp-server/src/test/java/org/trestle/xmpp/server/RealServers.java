@@ -33,7 +33,7 @@ abstract class RealServers {
     TestCluster cluster;
 
     /** Accepts any credentials. */
-    private static final class Trusting implements SaslMechanisms {
+    private static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslChannel channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN", "ANONYMOUS"));
@@ -56,8 +56,8 @@ abstract class RealServers {
     private static final SessionLimits PATIENT = new SessionLimits(
             SessionLimits.DEFAULT.maxSessions(),
             SessionLimits.DEFAULT.maxDirected(),
-            SessionLimits.DEFAULT.excess(),
-            SessionLimits.DEFAULT.presences(),
+            SessionLimits.DEFAULT.maxExcessBytes(),
+            SessionLimits.DEFAULT.maxTrackedPresences(),
             Duration.ofHours(1),
             Duration.ofHours(1),
             Duration.ofHours(1),
@@ -82,7 +82,7 @@ abstract class RealServers {
 
     /** Returns the SASL mechanisms of the servers. */
     SaslMechanisms mechanisms() {
-        return new Trusting();
+        return new AcceptAllMechanisms();
     }
 
     XmppServer open(TestCluster.Node node, int port) throws Exception {

@@ -32,14 +32,14 @@ final class RegisterTest {
 
     private TestCluster cluster;
     private Peer alice;
-    private Asking asks;
+    private IqRequester asks;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
-        got(cluster.node(0).accounts.add(ALICE, "one", false));
+        await(cluster.node(0).accounts.add(ALICE, "one", false));
         alice = cluster.node(0).client("alice", "a");
-        asks = new Asking(alice);
+        asks = new IqRequester(alice);
     }
 
     @AfterEach
@@ -51,8 +51,8 @@ final class RegisterTest {
         return "<query xmlns='jabber:iq:register'>" + content + "</query>";
     }
 
-    private static <T> T got(CompletionStage<T> stage) throws Exception {
-        return stage.toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+    private static <T> T await(CompletionStage<T> stage) throws Exception {
+        return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private boolean fits(int node, String password) {
@@ -73,7 +73,7 @@ final class RegisterTest {
     }
 
     @Test
-    void whatIsWrongWithAPasswordChangeIsSaid() throws Exception {
+    void invalidPasswordChangesAreRefused() throws Exception {
         asks.refused(Iq.Type.SET, SERVER, query("<username>alice</username><password/>"), Condition.BAD_REQUEST);
         asks.refused(Iq.Type.SET, SERVER, query("<password>two</password>"), Condition.BAD_REQUEST);
         asks.refused(
@@ -108,15 +108,15 @@ final class RegisterTest {
 
     @Test
     void componentsAndThoseWithoutAnAccountHaveNothingToChange() throws Exception {
-        new Asking(cluster.node(0).component("cb1"))
+        new IqRequester(cluster.node(0).component("cb1"))
                 .refused(Iq.Type.SET, SERVER, query("<remove/>"), Condition.NOT_ALLOWED);
-        new Asking(cluster.node(0).client("nobody", "n"))
+        new IqRequester(cluster.node(0).client("nobody", "n"))
                 .refused(Iq.Type.SET, SERVER, query("<remove/>"), Condition.REGISTRATION_REQUIRED);
     }
 
     @Test
-    void onlySoManyAccountsAreMadeFromOneAddress() throws Exception {
-        got(cluster.node(1)
+    void registrationsAreRateLimitedPerAddress() throws Exception {
+        await(cluster.node(1)
                 .tables
                 .commit(Change.of()
                         .put("settings", "registration", new byte[] {1})
@@ -146,8 +146,8 @@ final class RegisterTest {
                 null,
                 Payload.of(Element.parse(query("<username>" + name + "</username><password>pw</password>"))));
         CompletionStage<Stanza> answer =
-                cluster.node(0).core.sessions().stranger(SERVER, request, InetAddress.getByName(address));
+                cluster.node(0).core.sessions().answerPreAuth(SERVER, request, InetAddress.getByName(address));
         assertNotNull(answer);
-        return got(answer);
+        return await(answer);
     }
 }

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.ManagementLimits;
 import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.session.StreamManagementLimits;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -33,7 +33,7 @@ import org.trestle.xmpp.xml.Namespaces;
 final class ResumptionTest {
     private static final Duration TIME = Duration.ofMinutes(5);
     private static final Duration ANSWER = Duration.ofSeconds(30);
-    private static final int MOST = 40;
+    private static final int MAX_COUNT = 40;
 
     private TestCluster cluster;
     private Peer alice;
@@ -52,7 +52,7 @@ final class ResumptionTest {
                         Duration.ofSeconds(60),
                         Duration.ofHours(1),
                         ANSWER,
-                        new ManagementLimits(TIME, MOST, 1_000_000, 2)));
+                        new StreamManagementLimits(TIME, MAX_COUNT, 1_000_000, 2)));
         alice = cluster.node(0).client("alice", "a");
         bob = cluster.node(1).client("bob", "b");
     }
@@ -111,19 +111,19 @@ final class ResumptionTest {
         bob.expectMessage("0");
         assertTrue(bob.requests.isEmpty());
         cluster.timers.advance(ServerCore.TICK);
-        assertNotNull(bob.requests.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertNull(bob.acknowledge(1));
         for (int i = 1; i <= 16; i++) {
             alice.chat(bob.jid, Integer.toString(i));
             bob.expectMessage(Integer.toString(i));
         }
-        assertNotNull(bob.requests.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         assertTrue(bob.requests.isEmpty());
     }
 
     /** RFC 6120 4.9.3.16: the stream and its security context end, but the session survives. */
     @Test
-    void aStreamEndsWithItsCertificateAndTheSessionGoesOnWithAnother() throws Exception {
+    void aSessionSurvivesTheExpiryOfItsCertificate() throws Exception {
         String id = enabled(bob);
         bob.validUntil = cluster.timers.now().plusSeconds(3);
         cluster.timers.advance(Duration.ofSeconds(2));
@@ -138,7 +138,7 @@ final class ResumptionTest {
     }
 
     @Test
-    void aSessionGoesOnWithAnotherConnection() throws Exception {
+    void aSessionResumesOnAnotherConnection() throws Exception {
         alice.available(0);
         String id = enabled(bob);
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, alice.jid));
@@ -147,7 +147,7 @@ final class ResumptionTest {
         bob.expectMessage("1");
         alice.chat(bob.jid, "2");
         bob.expectMessage("2");
-        bob.breaks();
+        bob.breakConnection();
         alice.chat(bob.jid, "3");
         alice.expectNothing();
         cluster.settle();
@@ -188,10 +188,10 @@ final class ResumptionTest {
     }
 
     @Test
-    void whatNobodyResumesGoesWhereItWouldHaveGoneWithoutTheSession() throws Exception {
+    void stanzasOfAnExpiredSessionAreRerouted() throws Exception {
         Peer phone = cluster.node(0).client("bob", "phone").available(1);
         String id = enabled(bob);
-        bob.breaks();
+        bob.breakConnection();
         alice.chat(bob.jid, "chat");
         alice.message(Message.Type.NORMAL, bob.jid.toString(), "normal");
         alice.send(Iq.of(
@@ -222,12 +222,12 @@ final class ResumptionTest {
     }
 
     @Test
-    void othersHearOfTheEndWhenTheTimeIsOver() throws Exception {
+    void expirySendsUnavailablePresence() throws Exception {
         alice.available(0);
         enabled(bob);
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, alice.jid));
         alice.expectPresence(Presence.Type.AVAILABLE, bob.jid);
-        bob.breaks();
+        bob.breakConnection();
         cluster.timers.advance(TIME.minusSeconds(2));
         alice.expectNothing();
         cluster.timers.advance(Duration.ofSeconds(4));
@@ -240,7 +240,7 @@ final class ResumptionTest {
         assertNotNull(bob.enable(true, 10));
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, alice.jid));
         alice.expectPresence(Presence.Type.AVAILABLE, bob.jid);
-        bob.breaks();
+        bob.breakConnection();
         cluster.timers.advance(Duration.ofSeconds(11));
         alice.expectPresence(Presence.Type.UNAVAILABLE, bob.jid);
     }
@@ -252,9 +252,9 @@ final class ResumptionTest {
         alice.message(Message.Type.NORMAL, bob.jid.toString(), "not acknowledged");
         bob.expectMessage("not acknowledged");
         if (clean) {
-            bob.closes();
+            bob.closeStream();
         } else {
-            bob.breaks();
+            bob.breakConnection();
         }
         alice.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
         assertEquals(0, counted("lost"));
@@ -265,7 +265,7 @@ final class ResumptionTest {
         enabled(bob);
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
-        bob.breaks();
+        bob.breakConnection();
         Peer again = cluster.node(0).client("bob", "b");
         assertNotNull(again.expectMessage("1").child("delay", "urn:xmpp:delay"));
         alice.chat(bob.jid, "2");
@@ -275,7 +275,7 @@ final class ResumptionTest {
     @Test
     void nobodyElseCanResumeIt() throws Exception {
         String id = enabled(bob);
-        bob.breaks();
+        bob.breakConnection();
         Peer eve = fresh("eve");
         ResumeResult.Failed failed =
                 assertInstanceOf(ResumeResult.Failed.class, eve.resume(cluster.node(1), fresh("eve"), id, 0));
@@ -291,11 +291,11 @@ final class ResumptionTest {
     @Test
     void aSessionWithoutConnectionKeepsABoundedNumber() throws Exception {
         enabled(bob);
-        bob.breaks();
-        for (int i = 0; i < MOST; i++) {
+        bob.breakConnection();
+        for (int i = 0; i < MAX_COUNT; i++) {
             alice.message(Message.Type.NORMAL, bob.jid.toString(), Integer.toString(i));
         }
-        for (int i = 0; i < MOST; i++) {
+        for (int i = 0; i < MAX_COUNT; i++) {
             alice.expectError(StanzaError.Condition.SERVICE_UNAVAILABLE, bob.jid.toString());
         }
         assertEquals(1, counted("crowded"));
@@ -305,14 +305,14 @@ final class ResumptionTest {
     @Test
     void aClientThatAcknowledgesNothingIsSlow() throws Exception {
         enabled(bob);
-        for (int i = 0; i < MOST; i++) {
+        for (int i = 0; i < MAX_COUNT; i++) {
             alice.chat(bob.jid, Integer.toString(i));
         }
         assertFalse(alice.reading());
-        for (int i = 0; i < MOST; i++) {
+        for (int i = 0; i < MAX_COUNT; i++) {
             bob.expectMessage(Integer.toString(i));
         }
-        assertNull(bob.acknowledge(MOST));
+        assertNull(bob.acknowledge(MAX_COUNT));
         assertTrue(alice.reading());
     }
 
@@ -322,7 +322,7 @@ final class ResumptionTest {
         alice.chat(bob.jid, "1");
         bob.expectMessage("1");
         cluster.timers.advance(Duration.ofSeconds(2));
-        assertNotNull(bob.requests.poll(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS));
+        assertNotNull(bob.requests.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS));
         cluster.timers.advance(ANSWER.plusSeconds(2));
         StreamError error = bob.ended();
         assertNotNull(error);
@@ -333,7 +333,7 @@ final class ResumptionTest {
     }
 
     @Test
-    void whatWasForTheAccountIsNotShownTwice() throws Exception {
+    void aMessageThatAnotherResourceReceivedIsNotRerouted() throws Exception {
         Peer phone = cluster.node(0).client("bob", "phone").available(0);
         enabled(bob);
         bob.available(0);
@@ -342,7 +342,7 @@ final class ResumptionTest {
         alice.message(Message.Type.CHAT, "bob@trestle.test", "both");
         phone.expectMessage("both");
         bob.expectMessage("both");
-        bob.breaks();
+        bob.breakConnection();
         cluster.timers.advance(TIME.plusSeconds(2));
         phone.expectPresence(Presence.Type.UNAVAILABLE, bob.jid);
         // Wait until the session's event loop has finished ending it.
@@ -354,19 +354,19 @@ final class ResumptionTest {
     }
 
     @Test
-    void whatNobodyElseCanTakeWaitsForTheAccount() throws Exception {
+    void unacknowledgedMessagesAreStoredOffline() throws Exception {
         cluster.node(0)
                 .accounts
                 .add("bob@trestle.test", "secret", false)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         enabled(bob);
         bob.available(0);
         alice.message(Message.Type.CHAT, "bob@trestle.test", "to the account");
         alice.chat(bob.jid, "to the resource");
         bob.expectMessage("to the account");
         bob.expectMessage("to the resource");
-        bob.breaks();
+        bob.breakConnection();
         cluster.timers.advance(TIME.plusSeconds(2));
         bob.on(() -> true);
         Peer later = cluster.node(0).client("bob", "later").available(0);
@@ -388,9 +388,9 @@ final class ResumptionTest {
 
     /** A resource that logs in and enables carbons later has not received copies of earlier messages. */
     @Test
-    void whatCameBeforeAnotherResourceIsNotTakenForCopied() throws Exception {
+    void aMessageIsReroutedToAResourceThatEnabledCarbonsLater() throws Exception {
         enabled(bob);
-        bob.breaks();
+        bob.breakConnection();
         alice.chat(bob.jid, "while nobody else was there");
         alice.expectNothing();
         cluster.settle(); // The message is now in the session's queue.
@@ -430,7 +430,7 @@ final class ResumptionTest {
         bob.expectMessage("1");
         Message copy = assertInstanceOf(Message.class, phone.expect());
         assertNotNull(copy.child("received", "urn:xmpp:carbons:2"));
-        bob.breaks();
+        bob.breakConnection();
         cluster.timers.advance(TIME.plusSeconds(2));
         bob.on(() -> true);
         phone.expectNothing();

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.in;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.in;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** A semi-anonymous room discloses real JIDs only to its moderators, and registration bypasses none of its rules. */
-final class RoomAnonymityTest extends RoomScene {
+final class RoomAnonymityTest extends RoomFixture {
     private static final String MEMBERS = admin("<item affiliation='member'/>");
 
     private static Stanza register(Peer who, String nick) throws Exception {
@@ -49,7 +49,7 @@ final class RoomAnonymityTest extends RoomScene {
     }
 
     @Test
-    void registrationGivesNoVoiceBack() throws Exception {
+    void registrationDoesNotRestoreVoice() throws Exception {
         assertDone(set(alice, admin("<item nick='bob' role='visitor'/>")));
         assertDone(register(bob, "bob"));
         assertRefused(Condition.FORBIDDEN, reads(sends(bob, Message.Type.GROUPCHAT, ROOM, "<body>a</body>"), "<error"));

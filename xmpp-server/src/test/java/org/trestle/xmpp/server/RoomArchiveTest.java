@@ -2,8 +2,8 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** Tests the room archive (XEP-0313) and its paging (XEP-0059). */
-final class RoomArchiveTest extends RoomScene {
+final class RoomArchiveTest extends RoomFixture {
     private static final String METADATA = "<metadata xmlns='urn:xmpp:mam:2'/>";
 
     private static String where(String name, String value) {
@@ -39,7 +39,7 @@ final class RoomArchiveTest extends RoomScene {
     private String found(String query) throws Exception {
         List<Stanza> all = archive(dave, ROOM, query);
         assertDone(last(all));
-        return String.join("", words(all)) + (last(all).content().xml().contains("complete='true'") ? "." : "");
+        return String.join("", bodies(all)) + (last(all).content().xml().contains("complete='true'") ? "." : "");
     }
 
     private void assertQueryRefused(Condition why, String query) throws Exception {
@@ -47,7 +47,7 @@ final class RoomArchiveTest extends RoomScene {
     }
 
     @Test
-    void aResultIsTheMessageUnderTheIdThatAllHaveSeen() throws Exception {
+    void resultHasTheOriginalStanzaId() throws Exception {
         assertHas("urn:xmpp:mam:2#extended", get(dave, INFO));
         assertHas("var='ids'", get(dave, "<query xmlns='urn:xmpp:mam:2'/>"));
         assertHas(METADATA, get(dave, METADATA));
@@ -80,7 +80,7 @@ final class RoomArchiveTest extends RoomScene {
     }
 
     @Test
-    void aFormChoosesByTimeSenderAndId() throws Exception {
+    void filtersByTimeSenderAndId() throws Exception {
         String third = cluster.timers.now().plusSeconds(2).toString();
         List<String> ids = five();
         assertEquals("234.", found(where("start", third)));
@@ -95,7 +95,7 @@ final class RoomArchiveTest extends RoomScene {
     }
 
     @Test
-    void itReachesAsFarAsTheHistory() throws Exception {
+    void archiveIsLimitedToTheHistory() throws Exception {
         assertDone(setting("historylength", "3"));
         List<String> ids = five();
         assertEquals("234.", found(""));
@@ -111,7 +111,7 @@ final class RoomArchiveTest extends RoomScene {
     }
 
     @Test
-    void whoWasAnonymousStaysSoExceptForModerators() throws Exception {
+    void anonymousSendersAreShownOnlyToModerators() throws Exception {
         says(bob, "hidden");
         assertLacks("bob@", archive(carol, ROOM, "").get(0));
         assertHas("jid='" + bob.jid + "'", archive(alice, ROOM, "").get(0));
@@ -121,7 +121,7 @@ final class RoomArchiveTest extends RoomScene {
     }
 
     @Test
-    void whoWouldNotGetInReadsNothing() throws Exception {
+    void usersWhoMayNotJoinCannotReadTheArchive() throws Exception {
         says(bob, "secret");
         assertDone(set(alice, admin("<item affiliation='outcast' jid='dave@trestle.test'/>")));
         assertQueryRefused(Condition.FORBIDDEN, "");

@@ -2,13 +2,13 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.codes;
-import static org.trestle.xmpp.server.RoomPeople.configure;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.in;
-import static org.trestle.xmpp.server.RoomPeople.item;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.codes;
+import static org.trestle.xmpp.server.RoomClients.configure;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.in;
+import static org.trestle.xmpp.server.RoomClients.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,10 +21,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Tests the less common clauses of XEP-0045. */
-final class RoomClausesTest extends RoomScene {
+final class RoomClausesTest extends RoomFixture {
 
     @Test
-    void aBannedDomainKeepsOutAllWhoHaveNoAffiliationOfTheirOwn() throws Exception {
+    void domainBanAppliesToUsersWithoutAnAffiliation() throws Exception {
         assertDone(
                 set(
                         alice,
@@ -36,7 +36,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void whomTheFormMakesAnAdministratorModeratesAtOnceAndNoLongerAfterwards() throws Exception {
+    void adminListInTheFormUpdatesRoles() throws Exception {
         assertDone(setting("roomadmins", "bob@trestle.test"));
         assertEquals("moderator", item(reads(carol, "affiliation='admin'"), "role"));
         assertDone(setting("roomadmins", ""));
@@ -45,7 +45,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void ranksProtectFromModeratorsAndFromOneself() throws Exception {
+    void affiliationsLimitRoleChangesAndSelfBans() throws Exception {
         assertDone(set(alice, admin("<item role='moderator' nick='bob'/><item affiliation='member' nick='carol'/>")));
         assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item role='none' nick='carol'/>")));
         assertRefused(Condition.NOT_ALLOWED, set(bob, admin("<item role='visitor' nick='carol'/>")));
@@ -60,7 +60,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void whoRunsARoomReservesNamesAndAloneLearnsWhoseTheyAre() throws Exception {
+    void onlyAdministratorsReserveAndListNicknames() throws Exception {
         String eve = "<item affiliation='member' jid='eve@trestle.test' nick='%s'/>";
         String members = admin("<item affiliation='member'/>");
         assertRefused(Condition.CONFLICT, set(alice, admin(eve.formatted("bob"))));
@@ -74,7 +74,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void theListOfRoomsSaysThatItGoesOn() throws Exception {
+    void roomListIsPaged() throws Exception {
         for (int i = 100; i < 300; i++) {
             dave.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(i + ROOM + "/dave")));
         }
@@ -90,7 +90,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void aClosedRoomKeepsItsSubjectToItself() throws Exception {
+    void membersOnlyRoomHidesItsSubject() throws Exception {
         reads(sends(alice, Message.Type.GROUPCHAT, ROOM, "<subject>merger</subject>"), "merger");
         assertHas("merger", get(alice, INFO));
         assertDone(setting("membersonly", "1"));
@@ -100,7 +100,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     private List<String> history(String limit, String value) throws Exception {
-        return words(enters(
+        return bodies(enters(
                 dave, "dave", Element.of("history", MUC).attribute(limit, value).build()));
     }
 
@@ -121,7 +121,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void aSecondClientNeedsNoSeatOfItsOwn() throws Exception {
+    void secondClientDoesNotCountTowardsMaxUsers() throws Exception {
         assertDone(setting("maxusers", "3"));
         assertRefused(Condition.SERVICE_UNAVAILABLE, enter(dave, "dave").expect());
         assertRefused(Condition.CONFLICT, enter(dave, "bob").expect());
@@ -129,7 +129,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void nobodySpeaksAsTheRoomBySpellingItsNamespaceOtherwise() throws Exception {
+    void escapedNamespaceCannotForgeRoomElements() throws Exception {
         sends(
                 bob,
                 Message.Type.GROUPCHAT,
@@ -139,7 +139,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void anAnswerReachesTheClientThatHasAsked() throws Exception {
+    void iqReplyReachesTheRequestingClient() throws Exception {
         Peer phone = cluster.node(0).client("bob", "phone");
         enters(phone, "bob");
         phone.send(Iq.of(Iq.Type.GET, null, in("carol"), "what", Element.parse(INFO)));
@@ -169,7 +169,7 @@ final class RoomClausesTest extends RoomScene {
     }
 
     @Test
-    void whoIsAwayHearsOfHisAffiliation() throws Exception {
+    void absentUserIsNotifiedOfAnAffiliationChange() throws Exception {
         dave.available(0);
         cluster.settleAll();
         assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));

@@ -1,9 +1,9 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomScene.assertDone;
-import static org.trestle.xmpp.server.RoomScene.reads;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomFixture.assertDone;
+import static org.trestle.xmpp.server.RoomFixture.reads;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,13 +20,13 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Summary;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.store.Seats;
+import org.trestle.xmpp.feature.muc.store.RoomRows;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
 /** Rooms that have ended leave nothing behind, whatever their number and size. */
-final class RoomCleanupTest extends RoomBudgetScene {
+final class RoomCleanupTest extends RoomBudgetFixture {
     private static final String LONG = "x".repeat(1_000);
 
     @BeforeEach
@@ -64,7 +64,7 @@ final class RoomCleanupTest extends RoomBudgetScene {
 
     @Test
     void rowsThatAnEarlierReleaseLeakedAreRemovedInBatches() throws Exception {
-        write("room-events", 1_000, i -> room(i + LONG.substring(5)) + "/-", Seats.noEvents());
+        write("room-events", 1_000, i -> room(i + LONG.substring(5)) + "/-", RoomRows.noEvents());
         write("of-room.names", 1_000, i -> room(LONG) + "/" + i + LONG, new byte[] {'n'});
         assertEquals(2_000, rows());
 
@@ -79,14 +79,14 @@ final class RoomCleanupTest extends RoomBudgetScene {
         String gone = UUID.randomUUID() + "@trestle.test";
         String lookalike = UUID.randomUUID() + "@trestle.test";
         await(cluster.node(0).accounts.add(lookalike, "a-long-password", false));
-        Seats.persistentRoom(tables, room("visitor"), Map.of(gone, Affiliation.OWNER));
-        Seats.persistentRoom(tables, room("ownerless"), Map.of());
-        Seats.persistentRoom(tables, room("invented"), Map.of("nobody@trestle.test", Affiliation.MEMBER));
-        Seats.persistentRoom(
+        RoomRows.persistentRoom(tables, room("visitor"), Map.of(gone, Affiliation.OWNER));
+        RoomRows.persistentRoom(tables, room("ownerless"), Map.of());
+        RoomRows.persistentRoom(tables, room("invented"), Map.of("nobody@trestle.test", Affiliation.MEMBER));
+        RoomRows.persistentRoom(
                 tables, room("kept1"), Map.of(gone, Affiliation.OWNER, "bob@trestle.test", Affiliation.OWNER));
-        Seats.persistentRoom(tables, room("kept2"), Map.of("bob@trestle.test", Affiliation.MEMBER));
-        Seats.persistentRoom(tables, room("kept3"), Map.of(lookalike, Affiliation.OWNER));
-        Seats.persistentRoom(tables, room("kept4"), Map.of("deleted@trestle.test", Affiliation.OWNER));
+        RoomRows.persistentRoom(tables, room("kept2"), Map.of("bob@trestle.test", Affiliation.MEMBER));
+        RoomRows.persistentRoom(tables, room("kept3"), Map.of(lookalike, Affiliation.OWNER));
+        RoomRows.persistentRoom(tables, room("kept4"), Map.of("deleted@trestle.test", Affiliation.OWNER));
         await(new AffiliationCleaner(tables, Runnable::run).removeOrphaned("deleted@trestle.test"::equals));
         commit(Change.of().put("of-room.names", room("kept1") + "/" + gone, new byte[] {'n'}));
 
@@ -151,7 +151,7 @@ final class RoomCleanupTest extends RoomBudgetScene {
 
     @Test
     void aFailedCleanupRaisesAnAlarmAndIsRetried() throws Exception {
-        write("room-events", 100, i -> room("r" + i) + "/-", Seats.noEvents());
+        write("room-events", 100, i -> room("r" + i) + "/-", RoomRows.noEvents());
         cluster.nodes.forEach(node -> cluster.log().cut(node.id, true));
 
         advance(CLEANUP_PERIOD);

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.server;
 
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.stanza.Iq;
@@ -9,7 +9,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Tests self-ping (XEP-0410) and direct invitations (XEP-0249). */
-final class RoomExtensionsTest extends RoomScene {
+final class RoomExtensionsTest extends RoomFixture {
     @Test
     void theRoomAnswersTheSelfPingOfEachClientUnderOneName() throws Exception {
         assertHas("#self-ping-optimization", get(dave, INFO));
@@ -20,7 +20,7 @@ final class RoomExtensionsTest extends RoomScene {
     }
 
     @Test
-    void anInvitationReadsAsADirectOneWithAllThatIsNeededToFollowIt() throws Exception {
+    void mediatedInvitationIncludesADirectInvitation() throws Exception {
         assertDone(setting("roomsecret", "sesame"));
         sends(
                 alice,
@@ -32,7 +32,7 @@ final class RoomExtensionsTest extends RoomScene {
     }
 
     @Test
-    void whatNoExtensionWantsIsNotServed() throws Exception {
+    void unknownRequestIsServiceUnavailable() throws Exception {
         assertRefused(Condition.SERVICE_UNAVAILABLE, get(bob, "<query xmlns='urn:example:unknown'/>"));
     }
 }

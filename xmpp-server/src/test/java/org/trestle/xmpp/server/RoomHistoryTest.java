@@ -1,7 +1,7 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** The history contains exactly the messages that were delivered to the occupants. */
-final class RoomHistoryTest extends RoomScene {
+final class RoomHistoryTest extends RoomFixture {
     private static final String EVENTS = "room-events";
 
     /** Bob's node has not yet applied the loss of his role. */
@@ -33,7 +33,7 @@ final class RoomHistoryTest extends RoomScene {
                 .tables
                 .commit(change.build())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private List<Row> rowsWith(String text) {
@@ -43,11 +43,11 @@ final class RoomHistoryTest extends RoomScene {
     }
 
     @Test
-    void whatWasRefusedWhenItsTurnCameIsHiddenAndDeleted() throws Exception {
+    void messageRejectedAtCommitIsHiddenAndDeleted() throws Exception {
         says(bob, "in time");
         bobSendsTooLate("<body>too late</body>");
-        assertEquals(List.of("in time"), words(enters(dave, "dave")));
-        assertEquals(List.of("in time"), words(archive(alice, ROOM, "")));
+        assertEquals(List.of("in time"), bodies(enters(dave, "dave")));
+        assertEquals(List.of("in time"), bodies(archive(alice, ROOM, "")));
         cluster.timers.advance(Duration.ofMillis(1));
         cluster.settleAll();
         assertEquals(List.of(), rowsWith("too late"));
@@ -55,7 +55,7 @@ final class RoomHistoryTest extends RoomScene {
     }
 
     @Test
-    void aSubjectThatComesTooLateIsNotTheRooms() throws Exception {
+    void subjectFromARemovedOccupantIsIgnored() throws Exception {
         assertDone(setting("changesubject", "1"));
         bobSendsTooLate("<subject>too late</subject>");
         assertLacks("too late", last(enters(dave, "dave")));
@@ -63,7 +63,7 @@ final class RoomHistoryTest extends RoomScene {
 
     /** A backup restores all rows in one log entry in the same way. */
     @Test
-    void whatComesAllAtOnceStaysThoughItsSenderHasGone() throws Exception {
+    void restoredHistoryIsKeptAfterItsSenderHasLeft() throws Exception {
         for (String each : List.of("a", "b", "c", "d")) {
             says(bob, each);
             cluster.timers.advance(Duration.ofMillis(1));
@@ -73,13 +73,13 @@ final class RoomHistoryTest extends RoomScene {
         cluster.node(0).tables.rows(EVENTS).forEach(row -> again.put(EVENTS, row.key(), row.value()));
         commit(again);
         List<Stanza> read = enters(dave, "dave");
-        assertEquals(List.of("a", "b", "c", "d"), words(read));
+        assertEquals(List.of("a", "b", "c", "d"), bodies(read));
         String c = stanzaId(read.get(read.size() - 3));
-        assertEquals(List.of("d"), words(archive(dave, ROOM, page("<after>" + c + "</after>"))));
+        assertEquals(List.of("d"), bodies(archive(dave, ROOM, page("<after>" + c + "</after>"))));
     }
 
     @Test
-    void aRowThatEndsAfterItsEventIsRead() throws Exception {
+    void decodesARowWithoutHistoryFields() throws Exception {
         byte[] row = new ByteFormat(1).write(out -> {
             out.writeInt(1);
             out.writeByte(0);
@@ -90,6 +90,6 @@ final class RoomHistoryTest extends RoomScene {
             ByteFormat.bytes(out, Peer.body("old").bytes());
         });
         commit(Change.of().put(EVENTS, ROOM + "/old", row).delete(EVENTS, ROOM + "/-"));
-        assertEquals(List.of("old"), words(enters(dave, "dave")));
+        assertEquals(List.of("old"), bodies(enters(dave, "dave")));
     }
 }

@@ -2,7 +2,7 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -13,14 +13,14 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Tests moderated message retraction (XEP-0425). */
-final class RoomModerationTest extends RoomScene {
+final class RoomModerationTest extends RoomFixture {
     private static String retract(String id, String reason) {
         return "<moderate xmlns='urn:xmpp:message-moderate:1' id='" + id
                 + "'><retract xmlns='urn:xmpp:message-retract:1'/><reason>" + reason + "</reason></moderate>";
     }
 
     @Test
-    void allAreToldAndNoNodeKeepsTheWords() throws Exception {
+    void retractionIsBroadcastAndDeletesTheContent() throws Exception {
         assertHas("urn:xmpp:message-moderate:1", get(dave, INFO));
         String id = says(bob, "cheap pills");
         says(carol, "hello");
@@ -36,7 +36,7 @@ final class RoomModerationTest extends RoomScene {
                     .noneMatch(row -> new String(row.value(), StandardCharsets.ISO_8859_1).contains("cheap pills")));
         }
         List<Stanza> read = enters(dave, "dave");
-        assertEquals(List.of("hello"), words(read));
+        assertEquals(List.of("hello"), bodies(read));
         assertHas("<retract ", read.get(read.size() - 2));
     }
 
@@ -50,11 +50,11 @@ final class RoomModerationTest extends RoomScene {
         assertHas("<count>3</count>", last(all));
         assertHas("<retracted ", all.get(0));
         assertHas("from='" + ROOM + "/bob'", all.get(0));
-        assertEquals(List.of("hello"), words(archive(dave, ROOM, page("<after>" + id + "</after>"))));
+        assertEquals(List.of("hello"), bodies(archive(dave, ROOM, page("<after>" + id + "</after>"))));
     }
 
     @Test
-    void olderClientsAskAndAreToldInTheirWords() throws Exception {
+    void supportsTheOlderProtocolVersion() throws Exception {
         String apply = "<apply-to xmlns='urn:xmpp:fasten:0' id='" + says(bob, "cheap pills") + "'>";
         assertDone(
                 set(
@@ -62,11 +62,11 @@ final class RoomModerationTest extends RoomScene {
                         apply
                                 + "<moderate xmlns='urn:xmpp:message-moderate:0'><retract xmlns='urn:xmpp:message-retract:0'/></moderate></apply-to>"));
         reads(carol, apply + "<moderated xmlns='urn:xmpp:message-moderate:0'");
-        assertEquals(List.of(), words(enters(dave, "dave")));
+        assertEquals(List.of(), bodies(enters(dave, "dave")));
     }
 
     @Test
-    void whatIsNotKeptIsStillTakenFromTheScreens() throws Exception {
+    void messageOutsideTheHistoryCanBeRetracted() throws Exception {
         assertDone(setting("historylength", "0"));
         String id = says(bob, "cheap pills");
         assertDone(set(alice, retract(id, "")));
@@ -74,19 +74,19 @@ final class RoomModerationTest extends RoomScene {
     }
 
     @Test
-    void onlyModeratorsRetractAndOnlyWhatPeopleSaid() throws Exception {
+    void onlyModeratorsRetractAndOnlyOccupantMessages() throws Exception {
         String id = says(bob, "hello");
         assertRefused(Condition.FORBIDDEN, set(carol, retract(id, "")));
         assertRefused(Condition.FORBIDDEN, set(dave, retract(id, "")));
         assertRefused(Condition.ITEM_NOT_FOUND, set(alice, retract("zzzzzz", "")));
         assertRefused(Condition.NOT_ACCEPTABLE, set(alice, retract(id, "x".repeat(1001))));
-        assertEquals(List.of("hello"), words(archive(dave, ROOM, "")));
+        assertEquals(List.of("hello"), bodies(archive(dave, ROOM, "")));
         assertDone(set(alice, retract(id, "")));
         assertRefused(Condition.NOT_ALLOWED, set(alice, retract(stanzaId(reads(bob, "<retract ")), "")));
     }
 
     @Test
-    void nobodyButTheRoomTellsOfAModeration() throws Exception {
+    void forgedModerationNoticeIsRefused() throws Exception {
         for (String forged : List.of(
                 "<retract xmlns='urn:xmpp:message-retract:1'><moderated xmlns='urn:xmpp:message-moderate:1'/></retract>",
                 "<m:moderated xmlns:m='urn:xmpp:message-mod&#101;rate:0'/>")) {

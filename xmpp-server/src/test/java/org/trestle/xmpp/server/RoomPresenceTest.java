@@ -3,12 +3,12 @@ package org.trestle.xmpp.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.codes;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.in;
-import static org.trestle.xmpp.server.RoomPeople.item;
-import static org.trestle.xmpp.server.RoomPeople.x;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.codes;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.in;
+import static org.trestle.xmpp.server.RoomClients.item;
+import static org.trestle.xmpp.server.RoomClients.x;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,13 +19,13 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Tests an occupant's self-presence. */
-final class RoomPresenceTest extends RoomScene {
+final class RoomPresenceTest extends RoomFixture {
     private Stanza daveSends(Presence.Type type, String nick, String id, Element... content) throws Exception {
         return reads(dave.send(new Presence(type, in(nick), null, id, null, Payload.of(content))), "code='110'");
     }
 
     @Test
-    void onlyWhoEntersIsWarnedThatAllSeeHisAddress() throws Exception {
+    void onlyTheJoiningUserGetsTheNonAnonymousWarning() throws Exception {
         assertDone(setting("whois", "anyone"));
         assertEquals(List.of("100", "110"), codes(daveSends(Presence.Type.AVAILABLE, "dave", "in", x())));
         assertEquals(List.of(), codes(reads(bob, "dave@")));
@@ -33,13 +33,13 @@ final class RoomPresenceTest extends RoomScene {
     }
 
     @Test
-    void whoTakesAnotherNameKeepsHisRole() throws Exception {
+    void nicknameChangeKeepsTheRole() throws Exception {
         enter(bob, "robert");
         assertEquals("participant", item(reads(carol, "code='303'"), "role"));
     }
 
     @Test
-    void theIdComesBackToItsSenderAlone() throws Exception {
+    void presenceIdIsReflectedOnlyToItsSender() throws Exception {
         assertEquals("in", daveSends(Presence.Type.AVAILABLE, "dave", "in", x()).id());
         assertEquals("away", daveSends(Presence.Type.AVAILABLE, "dave", "away").id());
         assertEquals("out", daveSends(Presence.Type.UNAVAILABLE, "dave", "out").id());
@@ -49,7 +49,7 @@ final class RoomPresenceTest extends RoomScene {
     }
 
     @Test
-    void aRefusalSaysThatItIsOfARoom() throws Exception {
+    void joinErrorContainsTheMucElement() throws Exception {
         Stanza refusal = enter(dave, "bob").expect();
         assertRefused(Condition.CONFLICT, refusal);
         assertNotNull(refusal.child("x", MUC));

@@ -1,11 +1,11 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.in;
-import static org.trestle.xmpp.server.RoomPeople.item;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.in;
+import static org.trestle.xmpp.server.RoomClients.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,8 +15,8 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Tests the settings for private messages, presence broadcast and the member list. */
-final class RoomPrivacyTest extends RoomScene {
-    private static Peer whispers(Peer who) {
+final class RoomPrivacyTest extends RoomFixture {
+    private static Peer sendPrivateMessage(Peer who) {
         return sends(who, Message.Type.CHAT, ROOM + "/carol", "<body>psst</body>");
     }
 
@@ -37,20 +37,20 @@ final class RoomPrivacyTest extends RoomScene {
     void privateMessagesNeedTheRoleThatIsSet() throws Exception {
         assertRefused(Condition.NOT_ACCEPTABLE, setting("allowpm", "some"));
         assertDone(setting("allowpm", "moderators"));
-        assertRefused(Condition.FORBIDDEN, reads(whispers(bob), "<error"));
-        whispers(alice);
+        assertRefused(Condition.FORBIDDEN, reads(sendPrivateMessage(bob), "<error"));
+        sendPrivateMessage(alice);
         assertEquals(in("alice"), reads(carol, "psst").from());
         assertDone(setting("allowpm", "participants"));
-        whispers(bob);
+        sendPrivateMessage(bob);
         assertEquals(in("bob"), reads(carol, "psst").from());
         assertDone(set(alice, admin("<item nick='bob' role='visitor'/>")));
-        assertRefused(Condition.FORBIDDEN, reads(whispers(bob), "<error"));
+        assertRefused(Condition.FORBIDDEN, reads(sendPrivateMessage(bob), "<error"));
         assertDone(setting("allowpm", "none"));
-        assertRefused(Condition.FORBIDDEN, reads(whispers(alice), "<error"));
+        assertRefused(Condition.FORBIDDEN, reads(sendPrivateMessage(alice), "<error"));
     }
 
     @Test
-    void aHiddenRoleComesChangesAndGoesUnseen() throws Exception {
+    void presenceOfAHiddenRoleIsNotBroadcast() throws Exception {
         assertDone(setting("presencebroadcast", "moderator"));
         assertEquals(List.of("bob none"), seenBy(carol));
         assertEquals(List.of("alice moderator", "dave participant"), presences(enters(dave, "dave")));
@@ -61,7 +61,7 @@ final class RoomPrivacyTest extends RoomScene {
     }
 
     @Test
-    void peopleAppearAndVanishWithTheirRoleAndWithTheSetting() throws Exception {
+    void visibilityFollowsRoleAndSetting() throws Exception {
         assertDone(setting("presencebroadcast", "moderator"));
         assertDone(set(alice, admin("<item nick='bob' role='moderator'/>")));
         assertDone(set(alice, admin("<item nick='bob' role='participant'/>")));
@@ -70,7 +70,7 @@ final class RoomPrivacyTest extends RoomScene {
     }
 
     @Test
-    void theMemberListIsForThoseWhoAreSet() throws Exception {
+    void memberListFollowsTheSetting() throws Exception {
         String members = admin("<item affiliation='member'/>");
         assertDone(set(alice, admin("<item affiliation='member' jid='dave@trestle.test'/>")));
         assertRefused(Condition.FORBIDDEN, get(bob, members));

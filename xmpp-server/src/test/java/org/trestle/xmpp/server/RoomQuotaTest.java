@@ -3,9 +3,9 @@ package org.trestle.xmpp.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomScene.admin;
-import static org.trestle.xmpp.server.RoomScene.assertDone;
-import static org.trestle.xmpp.server.RoomScene.assertRefused;
+import static org.trestle.xmpp.server.RoomFixture.admin;
+import static org.trestle.xmpp.server.RoomFixture.assertDone;
+import static org.trestle.xmpp.server.RoomFixture.assertRefused;
 
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Neither one user nor many users can take the room memory that others need. */
-final class RoomQuotaTest extends RoomBudgetScene {
+final class RoomQuotaTest extends RoomBudgetFixture {
     /** Opens rooms with presences of falling sizes, each with a new user, until even an empty presence is refused. */
     private List<Peer> fill(Callable<Peer> users, Function<Integer, BareJid> rooms, int... sizes) throws Exception {
         List<Peer> admitted = new ArrayList<>();
@@ -75,7 +75,7 @@ final class RoomQuotaTest extends RoomBudgetScene {
         assertDone(groupchat(early, room("early"), "body", 50_000));
         assertDone(presence(account("alice"), room("team"), 60_000));
         meet.meet("standup");
-        assertDone(presence(meet.person(0, "standup"), Conference.room("standup"), 2_000));
+        assertDone(presence(meet.participant(0, "standup"), Conference.room("standup"), 2_000));
         Peer bridge = cluster.node(0).component("cb1");
         bridge.send(
                 Presence.of(Presence.Type.AVAILABLE, Jid.of("a@cb1." + TestCluster.DOMAIN), Jid.of(room("b") + "/a")));
@@ -84,7 +84,7 @@ final class RoomQuotaTest extends RoomBudgetScene {
 
     @Test
     void accountsCannotTakeWhatMeetingsNeed() throws Exception {
-        Peer participant = meet.person(0, "standup");
+        Peer participant = meet.participant(0, "standup");
         meet.meet("standup", participant);
         AtomicInteger accounts = new AtomicInteger();
 
@@ -93,22 +93,23 @@ final class RoomQuotaTest extends RoomBudgetScene {
 
         assertTrue(refusals(Resource.ROOMS_ACCOUNTS) > 0);
         assertDone(presence(participant, Conference.room("standup"), 3_000));
-        meet.meet("another", meet.person(1, "another"));
+        meet.meet("another", meet.participant(1, "another"));
     }
 
     @Test
     void theLargestParticipantsAreRemovedSoThatOrdinaryOnesCanJoin() throws Exception {
         BareJid standup = Conference.room("standup");
-        Peer ordinary = meet.person(0, "standup");
+        Peer ordinary = meet.participant(0, "standup");
         meet.meet("standup", ordinary);
         meet.meet("abuse");
-        List<Peer> attackers = fill(() -> meet.person(0, "abuse"), i -> Conference.room("abuse"), 60_000, 5_000, 0);
-        assertRefused(Condition.RESOURCE_CONSTRAINT, presence(meet.person(0, "standup"), standup, 2_000));
+        List<Peer> attackers =
+                fill(() -> meet.participant(0, "abuse"), i -> Conference.room("abuse"), 60_000, 5_000, 0);
+        assertRefused(Condition.RESOURCE_CONSTRAINT, presence(meet.participant(0, "standup"), standup, 2_000));
         assertDone(presence(ordinary, standup, 2_000));
 
         advance(Duration.ofSeconds(3));
 
-        assertDone(presence(meet.person(0, "standup"), standup, 2_000));
+        assertDone(presence(meet.participant(0, "standup"), standup, 2_000));
         assertDone(groupchat(ordinary, standup, "body", 10));
         List<Integer> sizes = Objects.requireNonNull(directory.describe(Conference.room("abuse"))).occupants().stream()
                 .map(each -> each.presence().length)
@@ -142,18 +143,18 @@ final class RoomQuotaTest extends RoomBudgetScene {
     private static Stanza askPoll(Peer who, int number) throws Exception {
         String poll = "{\"type\":\"polls\",\"command\":\"new-poll\",\"pollId\":\"p" + number + "\",\"question\":\""
                 + "q".repeat(3_000) + "\",\"answers\":[{\"name\":\"yes\"}]}";
-        Conference.tell(
+        Conference.sendToService(
                 who,
                 "polls",
                 Element.of("json-message", Jitsi.NAMESPACE).text(poll).build());
-        return RoomScene.last(RoomScene.upTo(
+        return RoomFixture.last(RoomFixture.upTo(
                 who, each -> each.isError() || each.content().xml().contains("p" + number)));
     }
 
     @Test
     void oneParticipantCannotFillTheDataOfAMeeting() throws Exception {
-        Peer greedy = meet.person(0, "standup");
-        Peer modest = meet.person(1, "standup");
+        Peer greedy = meet.participant(0, "standup");
+        Peer modest = meet.participant(1, "standup");
         meet.meet("standup", greedy, modest);
         for (int poll = 10; poll < 30; poll++) {
             assertDone(askPoll(greedy, poll));
@@ -168,14 +169,14 @@ final class RoomQuotaTest extends RoomBudgetScene {
     void theDataOfMeetingsCountsTowardsTheirPool() throws Exception {
         for (int meeting = 0; refusals(Resource.ROOMS_MEETINGS) == 0; meeting++) {
             assertTrue(meeting < 30, "nothing is refused");
-            Peer participant = meet.person(0, "m" + meeting);
+            Peer participant = meet.participant(0, "m" + meeting);
             meet.meet("m" + meeting, participant);
             for (int poll = 10; poll < 30; poll++) {
                 askPoll(participant, poll);
             }
         }
 
-        meet.meet("standup", meet.person(0, "standup"));
+        meet.meet("standup", meet.participant(0, "standup"));
     }
 
     @Test
@@ -206,7 +207,7 @@ final class RoomQuotaTest extends RoomBudgetScene {
                             room,
                             "<query xmlns='jabber:iq:register'><x xmlns='jabber:x:data' type='submit'>"
                                     + "<field var='muc#register_roomnick'><value>me</value></field></x></query>"));
-            visitor.closes();
+            visitor.closeStream();
             advance(Duration.ofSeconds(1));
 
             assertEquals(0, rows());
@@ -269,11 +270,11 @@ final class RoomQuotaTest extends RoomBudgetScene {
     @Test
     void theFocusTakesNoPlaceInAMeeting() throws Exception {
         await(Setting.ROOM_OCCUPANTS.set(tables, 2));
-        meet.meet("standup", meet.person(0, "standup"), meet.person(1, "standup"));
+        meet.meet("standup", meet.participant(0, "standup"), meet.participant(1, "standup"));
 
         assertRefused(
-                Condition.SERVICE_UNAVAILABLE, presence(meet.person(0, "standup"), Conference.room("standup"), 0));
-        assertDone(presence(meet.helper(0, "jibri"), Conference.room("standup"), 0));
+                Condition.SERVICE_UNAVAILABLE, presence(meet.participant(0, "standup"), Conference.room("standup"), 0));
+        assertDone(presence(meet.serviceAccount(0, "jibri"), Conference.room("standup"), 0));
     }
 
     @Test
@@ -293,7 +294,7 @@ final class RoomQuotaTest extends RoomBudgetScene {
             }
         });
         // The queued stanzas are handled one per loop task, which can take longer than one call of settle().
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TestCluster.TIMEOUT_SECONDS);
         do {
             cluster.settle();
         } while (used(Resource.ROOM_REQUESTS) > 0 && System.nanoTime() - deadline < 0);

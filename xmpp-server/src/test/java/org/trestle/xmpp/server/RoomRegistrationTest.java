@@ -114,7 +114,7 @@ final class RoomRegistrationTest {
     }
 
     @Test
-    void whoRegistersIsAMemberWhoseNameNobodyElseGets() throws Exception {
+    void registrationGrantsMembershipAndReservesTheNickname() throws Exception {
         open(false);
         Element empty = Element.of("query", REGISTER).build();
         assertNotNull(query(ask(bob, Iq.Type.GET, empty), REGISTER).child("x", FORM));
@@ -140,7 +140,7 @@ final class RoomRegistrationTest {
     }
 
     @Test
-    void whereOnlyMembersGetInTheOwnerIsAsked() throws Exception {
+    void membersOnlyRoomRequiresApproval() throws Exception {
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, null)); // Every node applies this before the next change.
         open(true);
         enter(bob, "bob").expectError(Condition.REGISTRATION_REQUIRED, ROOM + "/bob");

@@ -2,12 +2,12 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.codes;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.in;
-import static org.trestle.xmpp.server.RoomPeople.item;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.codes;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.in;
+import static org.trestle.xmpp.server.RoomClients.item;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** A rollback restores the configuration of persistent rooms and leaves the live state of all rooms unchanged. */
-final class RoomRollbackTest extends RoomScene {
+final class RoomRollbackTest extends RoomFixture {
     private Tables tables() {
         return cluster.node(0).tables;
     }
@@ -56,7 +56,7 @@ final class RoomRollbackTest extends RoomScene {
         says(dave, "still here");
         cluster.settleAll();
         bob.expectNothing();
-        assertEquals("after 3", words(archive(alice, ROOM, "")).get(0));
+        assertEquals("after 3", bodies(archive(alice, ROOM, "")).get(0));
     }
 
     @Test
@@ -143,7 +143,7 @@ final class RoomRollbackTest extends RoomScene {
 
         cluster.settleAll();
         bob.expectNothing();
-        assertEquals(List.of("minutes"), words(enters(dave, "dave")));
+        assertEquals(List.of("minutes"), bodies(enters(dave, "dave")));
         cluster.settleAll();
         alice.expectNothing();
         assertEquals(0, backup.apply(tables(), true));
@@ -162,7 +162,7 @@ final class RoomRollbackTest extends RoomScene {
         backup.apply(tables(), true);
 
         assertEquals("none", item(reads(dave, "code='321'"), "affiliation"));
-        assertEquals(List.of(), words(enters(alice, "alice")));
+        assertEquals(List.of(), bodies(enters(alice, "alice")));
         assertRefused(Condition.NOT_AUTHORIZED, reads(enter(dave, "dave"), "<error"));
     }
 }

@@ -1,10 +1,10 @@
 package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.codes;
-import static org.trestle.xmpp.server.RoomPeople.enter;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.codes;
+import static org.trestle.xmpp.server.RoomClients.enter;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /** Tests room avatars (XEP-0486). */
-final class RoomVCardTest extends RoomScene {
+final class RoomVCardTest extends RoomFixture {
     private static final String EMPTY = "<vCard xmlns='vcard-temp'/>";
 
     private static String card(String picture, int times) {
@@ -25,7 +25,7 @@ final class RoomVCardTest extends RoomScene {
     }
 
     @Test
-    void whatAnOwnerSetsIsSeenOnEveryNodeUntilSheTakesItAway() throws Exception {
+    void vCardIsVisibleOnEveryNodeUntilRemoved() throws Exception {
         assertHas("vcard-temp", last(ask(dave, Iq.Type.GET, "conference.trestle.test", INFO)));
         assertDone(set(alice, card("YW\n Jj", 1)));
         assertEquals(List.of("104"), codes(bob.expect()));
@@ -38,7 +38,7 @@ final class RoomVCardTest extends RoomScene {
     }
 
     @Test
-    void othersSetNoneAndNobodyOneThatIsTooLargeOrUnreadable() throws Exception {
+    void refusesNonOwnersAndInvalidVCards() throws Exception {
         assertDone(set(alice, admin("<item affiliation='admin' jid='bob@trestle.test'/>")));
         assertRefused(Condition.FORBIDDEN, set(bob, card("YWJj", 1)));
         assertRefused(Condition.NOT_ACCEPTABLE, set(alice, card("YWJj".repeat(33_000), 1)));
@@ -48,7 +48,7 @@ final class RoomVCardTest extends RoomScene {
     }
 
     @Test
-    void itEndsWithTheRoom() throws Exception {
+    void vCardIsDeletedWithTheRoom() throws Exception {
         assertDone(set(alice, card("YWJj", 1)));
         assertEquals(1, cluster.node(1).tables.rows("of-room.vcard").size());
         assertDone(set(alice, "<query xmlns='" + MUC + "#owner'><destroy/></query>"));
@@ -57,7 +57,7 @@ final class RoomVCardTest extends RoomScene {
     }
 
     @Test
-    void picturesLeaveMemoryForPeople() throws Exception {
+    void avatarsLeaveMemoryForOccupants() throws Exception {
         String large = card("YWJj".repeat(32_000), 1);
         Stanza answer = set(alice, large);
         for (int i = 0; i < 100 && !answer.isError(); i++) {

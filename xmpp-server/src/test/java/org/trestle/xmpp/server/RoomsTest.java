@@ -6,23 +6,23 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomPeople.ROOM;
-import static org.trestle.xmpp.server.RoomPeople.codes;
-import static org.trestle.xmpp.server.RoomPeople.configure;
-import static org.trestle.xmpp.server.RoomPeople.enter;
-import static org.trestle.xmpp.server.RoomPeople.field;
-import static org.trestle.xmpp.server.RoomPeople.in;
-import static org.trestle.xmpp.server.RoomPeople.item;
-import static org.trestle.xmpp.server.RoomPeople.subject;
-import static org.trestle.xmpp.server.RoomPeople.together;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomClients.ROOM;
+import static org.trestle.xmpp.server.RoomClients.codes;
+import static org.trestle.xmpp.server.RoomClients.configure;
+import static org.trestle.xmpp.server.RoomClients.enter;
+import static org.trestle.xmpp.server.RoomClients.field;
+import static org.trestle.xmpp.server.RoomClients.in;
+import static org.trestle.xmpp.server.RoomClients.item;
+import static org.trestle.xmpp.server.RoomClients.joinAll;
+import static org.trestle.xmpp.server.RoomClients.subject;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.muc.store.Seats;
+import org.trestle.xmpp.feature.muc.store.RoomRows;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -54,7 +54,7 @@ final class RoomsTest {
     }
 
     @Test
-    void whoComesFirstOwnsTheRoomAndOpensIt() throws Exception {
+    void creatorOwnsAndUnlocksTheRoom() throws Exception {
         enter(alice, "alice");
         Presence own = alice.expectPresence(Presence.Type.AVAILABLE, in("alice"));
         assertEquals(List.of("201", "110"), codes(own));
@@ -75,8 +75,8 @@ final class RoomsTest {
 
     /** Three occupants send concurrently through three nodes. */
     @Test
-    void allReadTheSameInOneOrder() throws Exception {
-        together(alice, bob, carol);
+    void allOccupantsSeeTheSameOrder() throws Exception {
+        joinAll(alice, bob, carol);
         int each = 50;
         for (int i = 0; i < each; i++) {
             for (Peer peer : List.of(alice, bob, carol)) {
@@ -103,8 +103,8 @@ final class RoomsTest {
     }
 
     @Test
-    void aRoomGoesOnWithoutANodeAndItsPeople() throws Exception {
-        together(alice, bob, carol);
+    void roomSurvivesTheLossOfANode() throws Exception {
+        joinAll(alice, bob, carol);
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         bob.message(Message.Type.GROUPCHAT, ROOM, "still here");
@@ -118,7 +118,7 @@ final class RoomsTest {
 
     /** Each of the last two occupants still sees the other when leaving. */
     @Test
-    void aRoomEndsAlsoWhenTheLastTwoGoAtOnce() throws Exception {
+    void roomEndsWhenTheLastTwoLeaveConcurrently() throws Exception {
         for (int round = 0; round < 20; round++) {
             Jid room = Jid.of("round" + round + "@conference.trestle.test");
             for (Peer each : List.of(alice, bob)) {
@@ -137,9 +137,9 @@ final class RoomsTest {
     }
 
     @Test
-    void whoseStreamEndsIsGoneForAll() throws Exception {
-        together(alice, bob, carol);
-        bob.closes();
+    void occupantIsRemovedWhenItsStreamEnds() throws Exception {
+        joinAll(alice, bob, carol);
+        bob.closeStream();
         cluster.timers.advance(java.time.Duration.ofSeconds(2));
         alice.expectPresence(Presence.Type.UNAVAILABLE, in("bob"));
         carol.expectPresence(Presence.Type.UNAVAILABLE, in("bob"));
@@ -147,7 +147,7 @@ final class RoomsTest {
     }
 
     @Test
-    void aNewcomerReadsWhatWasSaidLast() throws Exception {
+    void joiningUserReceivesTheHistory() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice, field("historylength", "3"));
@@ -167,23 +167,23 @@ final class RoomsTest {
 
     /** Several messages from different nodes can be in flight at once. */
     @Test
-    void aNewcomerReadsAlsoWhatWasSaidAtTheSameTime() throws Exception {
-        together(alice, bob, carol);
+    void historyIncludesConcurrentMessages() throws Exception {
+        joinAll(alice, bob, carol);
         for (int round = 0; round < 3; round++) {
             for (int i = 0; i < 8; i++) {
                 alice.message(Message.Type.GROUPCHAT, ROOM, "alice " + round + i);
                 bob.message(Message.Type.GROUPCHAT, ROOM, "bob " + round + i);
             }
-            List<String> said = bodies(alice, 16);
-            assertEquals(said, bodies(bob, 16));
-            assertEquals(said, bodies(carol, 16));
+            List<String> output = bodies(alice, 16);
+            assertEquals(output, bodies(bob, 16));
+            assertEquals(output, bodies(carol, 16));
             carol.send(Presence.of(Presence.Type.UNAVAILABLE, null, in("carol")));
             for (Peer each : List.of(alice, bob, carol)) {
                 each.expectPresence(Presence.Type.UNAVAILABLE, in("carol"));
             }
             enter(carol, "carol").expectPresences(Presence.Type.AVAILABLE, in("alice"), in("bob"), in("carol"));
             List<String> read = bodies(carol, round == 0 ? 16 : 20);
-            assertEquals(said, read.subList(read.size() - 16, read.size()));
+            assertEquals(output, read.subList(read.size() - 16, read.size()));
             subject(carol);
             for (Peer each : List.of(alice, bob)) {
                 each.expectPresence(Presence.Type.AVAILABLE, in("carol"));
@@ -203,8 +203,8 @@ final class RoomsTest {
     }
 
     @Test
-    void moderatorsSendPeopleAwayAndBanThem() throws Exception {
-        together(alice, bob, carol);
+    void moderatorsKickAndBan() throws Exception {
+        joinAll(alice, bob, carol);
         Element kick = Element.of("item", MUC + "#admin")
                 .attribute("nick", "bob")
                 .attribute("role", "none")
@@ -248,7 +248,7 @@ final class RoomsTest {
 
     /** The user's node had not applied the ban when it admitted the user. */
     @Test
-    void whoComesInWhileHeIsBannedGoesAgain() throws Exception {
+    void userWhoJoinsDuringABanIsRemoved() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice);
@@ -264,7 +264,7 @@ final class RoomsTest {
 
     /** The owner's node had not yet applied the join. */
     @Test
-    void whoHasJustComeIsBannedAsEverybodyElse() throws Exception {
+    void banRemovesAUserWhoHasJustJoined() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice);
@@ -283,7 +283,7 @@ final class RoomsTest {
 
     /** Other nodes admit users based on their own copy of the state. */
     @Test
-    void whatAnOwnerIsToldToBeDoneCountsOnEveryNode() throws Exception {
+    void acknowledgedBanAppliesOnEveryNode() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice);
@@ -297,7 +297,7 @@ final class RoomsTest {
     }
 
     @Test
-    void whoOnlyListensAsksForAVoice() throws Exception {
+    void visitorRequestsVoice() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice, field("moderatedroom", "1"));
@@ -317,8 +317,8 @@ final class RoomsTest {
 
     /** A phone and a computer of one account appear as one occupant. */
     @Test
-    void anAccountIsThereWithSeveralClientsUnderOneName() throws Exception {
-        together(alice, bob, carol);
+    void severalClientsShareOneNickname() throws Exception {
+        joinAll(alice, bob, carol);
         Peer phone = cluster.node(2).client("bob", "phone");
         enter(phone, "bob").expectPresences(Presence.Type.AVAILABLE, in("alice"), in("carol"), in("bob"));
         subject(phone);
@@ -337,8 +337,8 @@ final class RoomsTest {
     }
 
     @Test
-    void whatIsTooLongIsRefusedAndNothingElse() throws Exception {
-        together(alice, bob, carol);
+    void oversizedStanzaIsRefusedWithoutSideEffects() throws Exception {
+        joinAll(alice, bob, carol);
         bob.message(Message.Type.GROUPCHAT, ROOM, "x".repeat(600_000)).expectError(Condition.POLICY_VIOLATION, ROOM);
         Element kick = Element.of("item", MUC + "#admin")
                 .attribute("nick", "bob")
@@ -372,8 +372,8 @@ final class RoomsTest {
     }
 
     @Test
-    void whatIsForOneIsPrivateAndRequestsGoBetweenThem() throws Exception {
-        together(alice, bob, carol);
+    void forwardsPrivateMessagesAndIqs() throws Exception {
+        joinAll(alice, bob, carol);
         bob.message(Message.Type.CHAT, ROOM + "/carol", "psst");
         Message whispered = carol.expectMessage("psst");
         assertEquals(in("bob"), whispered.from());
@@ -397,7 +397,7 @@ final class RoomsTest {
     }
 
     @Test
-    void anEmptyRoomIsGoneUnlessItStays() throws Exception {
+    void emptyRoomIsDeletedUnlessPersistent() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         configure(alice, field("persistentroom", "1"));
@@ -423,8 +423,8 @@ final class RoomsTest {
     }
 
     @Test
-    void whatOnlyTheRoomMaySayIsTakenOut() throws Exception {
-        together(alice, bob, carol);
+    void reservedElementsAreRemoved() throws Exception {
+        joinAll(alice, bob, carol);
         Element forged = Element.of("occupant-id", "urn:xmpp:occupant-id:0")
                 .attribute("id", "carol's")
                 .build();
@@ -448,11 +448,11 @@ final class RoomsTest {
      * room.
      */
     @Test
-    void inACrowdEachGetsAMessageUnderHisOwnAddress() throws Exception {
-        together(alice, bob, carol);
+    void largeRoomAddressesEachRecipient() throws Exception {
+        joinAll(alice, bob, carol);
         for (int i = 0; i < 50; i++) {
             Jid who = Jid.of("guest" + i + "@trestle.test/desk");
-            Seats.take(cluster.node(2).tables, BareJid.of(ROOM), "guest" + i, who, "");
+            RoomRows.addOccupant(cluster.node(2).tables, BareJid.of(ROOM), "guest" + i, who, "");
         }
         for (Peer speaker : List.of(alice, carol)) {
             speaker.message(Message.Type.GROUPCHAT, ROOM, "to all");
@@ -465,16 +465,16 @@ final class RoomsTest {
     }
 
     @Test
-    void whoGoesBeforeACrowdLetsHimInIsNotThere() throws Exception {
+    void clientThatDisconnectsDuringADelayedJoinIsNotAdded() throws Exception {
         enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
         subject(alice);
         assertEquals(Iq.Type.RESULT, configure(alice).type());
         for (int i = 0; i < 50; i++) {
             Jid who = Jid.of("guest" + i + "@trestle.test/desk");
-            Seats.take(cluster.node(2).tables, BareJid.of(ROOM), "guest" + i, who, "");
+            RoomRows.addOccupant(cluster.node(2).tables, BareJid.of(ROOM), "guest" + i, who, "");
         }
         Peer dave = cluster.node(2).client("dave", "desk");
-        enter(carol, "carol").closes();
+        enter(carol, "carol").closeStream();
         enter(dave, "dave");
         List<String> seen = new ArrayList<>();
         while (!seen.contains("AVAILABLE dave")) {

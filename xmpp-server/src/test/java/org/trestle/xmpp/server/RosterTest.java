@@ -49,7 +49,7 @@ final class RosterTest extends RosterHarness {
     }
 
     @Test
-    void whatIsNotAcceptedIsRefusedAndChangesNothing() throws Exception {
+    void invalidRosterSetsAreRefusedAndChangeNothing() throws Exception {
         Peer alice = interested(0, "alice", "a");
         String own = "alice@trestle.test";
         set(alice);
@@ -77,7 +77,7 @@ final class RosterTest extends RosterHarness {
     }
 
     @Test
-    void aClientThatHasTheRosterIsToldNothing() throws Exception {
+    void aClientWithTheCurrentVersionGetsAnEmptyResult() throws Exception {
         Peer alice = interested(0, "alice", "a");
         set(alice, item("nurse@other.test").build());
         String version = version(alice);
@@ -104,7 +104,7 @@ final class RosterTest extends RosterHarness {
                         (BareJid) ALICE,
                         List.of((BareJid) BOB, BareJid.of("carol@trestle.test"), BareJid.of("dave@trestle.test")))
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         List<String> versions = List.of(version(alice), version(alice), version(alice));
         Peer back = cluster.node(1).client("alice", "b");
         for (String cutOff : versions.subList(0, 2)) {
@@ -155,7 +155,7 @@ final class RosterTest extends RosterHarness {
 
     /** An unacknowledged push (XEP-0198) is discarded without an error when the session ends. */
     @Test
-    void aPushThatWasNotAcknowledgedIsNobodysError() throws Exception {
+    void anUnacknowledgedPushCausesNoError() throws Exception {
         Peer desk = cluster.node(1).client("alice", "desk").available(0);
         Peer home = interested(0, "alice", "home");
         home.enable(false, 0);
@@ -164,7 +164,7 @@ final class RosterTest extends RosterHarness {
         home.expect();
         home.available(0);
         desk.expectPresence(Presence.Type.AVAILABLE, home.jid);
-        home.breaks();
+        home.breakConnection();
         desk.expectPresence(Presence.Type.UNAVAILABLE, home.jid);
         desk.expectNothing();
     }

@@ -20,7 +20,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
         Peer bridge = cluster.node(0).component("cb1");
         Peer sender = anonymous(1);
         Peer alice = account(1, "alice");
-        bridge.breaks();
+        bridge.breakConnection();
         cluster.settle();
         flood(sender, bridge.jid, 30, 200_000);
         assertTrue(sender.drained() > 0);
@@ -35,7 +35,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
 
     @Test
     void stanzasThatABridgeHasNotConfirmedAreBounded() throws Exception {
-        Peer bridge = track(cluster.node(0).component("cb1")).sticks();
+        Peer bridge = track(cluster.node(0).component("cb1")).blockWrites();
         Peer alice = account(1, "alice");
         flood(alice, bridge.jid, 30, 200_000);
         alice.expectError(StanzaError.Condition.RESOURCE_CONSTRAINT, bridge.jid.toString());
@@ -46,7 +46,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
     @Test
     void anAnonymousFloodLeavesRoomForOthersDuringAFailover() throws Exception {
         Peer alice = account(0, "alice");
-        String id = ThreeHeirs.enabled(alice);
+        String id = ReplicatedClusterFixture.enabled(alice);
         Peer sender = anonymous(2);
         Peer bob = account(2, "bob");
         cluster.settle();
@@ -75,7 +75,7 @@ final class RoutingMemoryTest extends SmallMemoryCluster {
 
         Peer participant = anonymous(0).send(Presence.of(Presence.Type.AVAILABLE, null, bridge.jid));
         bridge.expectPresence(Presence.Type.AVAILABLE, participant.jid);
-        participant.breaks();
+        participant.breakConnection();
         bridge.expectPresence(Presence.Type.UNAVAILABLE, participant.jid);
     }
 

@@ -86,7 +86,7 @@ final class RoutingRulesTest {
     }
 
     @Test
-    void discoveryTellsWhatThereIs() throws Exception {
+    void discoveryListsTheServerAndItsComponents() throws Exception {
         cluster.node(1).component("cb2");
         alice.send(Iq.of(Iq.Type.GET, null, Jid.of("trestle.test"), "i", query("info", null)));
         String info = alice.expectIq(Iq.Type.RESULT, "i").content().xml();
@@ -121,7 +121,7 @@ final class RoutingRulesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"nobody", "connected", "negative"})
-    void anAccountThatNobodyAnswersFor(String who) throws Exception {
+    void anAccountWithoutAnAvailableResource(String who) throws Exception {
         Peer bob = who.equals("nobody") ? null : cluster.node(1).client("bob", "b");
         if (who.equals("negative")) {
             bob.available(-1);
@@ -152,7 +152,7 @@ final class RoutingRulesTest {
     @EnumSource(
             value = Message.Type.class,
             names = {"NORMAL", "CHAT"})
-    void aMessageToTheAccountGoesToTheMostAvailable(Message.Type type) throws Exception {
+    void aMessageToTheAccountGoesToTheHighestPriority(Message.Type type) throws Exception {
         Peer low = cluster.node(0).client("bob", "low").available(1);
         Peer high = cluster.node(1).client("bob", "high").available(5);
         low.expectPresence(Presence.Type.AVAILABLE, high.jid);

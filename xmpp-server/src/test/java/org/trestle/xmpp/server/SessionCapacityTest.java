@@ -46,7 +46,7 @@ final class SessionCapacityTest {
 
     @Test
     void anonymousSessionsLeaveRoomForAccountsAndAccountsForResumptions() throws Exception {
-        try (TestCluster cluster = cluster(2, 20, 100, 256).withHeirs()) {
+        try (TestCluster cluster = cluster(2, 20, 100, 256).withReplication()) {
             Peer elsewhere = cluster.node(1).client("alice", "a");
             String id = elsewhere.enable(true, 0);
 
@@ -55,7 +55,7 @@ final class SessionCapacityTest {
             assertEquals(2, cluster.node(0).counted(Budget.REFUSED_METER, Budget.TAG, "sessions"));
             assertInstanceOf(
                     ResumeResult.Resumed.class,
-                    elsewhere.breaks().resume(cluster.node(0), peer(cluster, "alice"), id, 0));
+                    elsewhere.breakConnection().resume(cluster.node(0), peer(cluster, "alice"), id, 0));
         }
     }
 
@@ -66,7 +66,7 @@ final class SessionCapacityTest {
             assertEquals(2, bindUntilRefused(cluster, true));
             assertInstanceOf(BindResult.Bound.class, peer(cluster, "alice").bind(cluster.node(0), null));
 
-            first.closes();
+            first.closeStream();
             cluster.settle();
             assertEquals(1, bindUntilRefused(cluster, true));
         }
@@ -74,11 +74,11 @@ final class SessionCapacityTest {
 
     @Test
     void aResumptionOvertakesWaitingBindings() throws Exception {
-        try (TestCluster cluster = cluster(2, 100, 100, 1).withHeirs()) {
+        try (TestCluster cluster = cluster(2, 100, 100, 1).withReplication()) {
             TestCluster.Node node = cluster.node(0);
             Peer elsewhere = cluster.node(1).client("alice", "a");
             String id = elsewhere.enable(true, 0);
-            elsewhere.breaks();
+            elsewhere.breakConnection();
             cluster.settleAll();
             cluster.log().stall(node.id);
             CompletableFuture<BindResult> first = peer(cluster, "bob").login(node, null);

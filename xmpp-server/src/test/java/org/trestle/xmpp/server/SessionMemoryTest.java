@@ -243,14 +243,14 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         Peer alice = account(0, "alice");
         Peer bob = account(0, "bob");
         Peer author = anonymous(1);
-        RoomPeople.together(alice, bob, author);
+        RoomClients.joinAll(alice, bob, author);
         detach(alice);
         detach(bob);
-        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomPeople.ROOM), 5, 100_000);
+        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 5, 100_000);
         long used = used(0, Resource.SESSION_MEMORY);
         assertTrue(used >= 500_000 && used < 600_000, "used: " + used);
 
-        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomPeople.ROOM), 50, 100_000);
+        flood(author, Message.Type.GROUPCHAT, Jid.of(RoomClients.ROOM), 50, 100_000);
         assertTrue(isAlive(alice) && isAlive(bob));
         assertTrue(cluster.node(0).counted("xmpp.endpoint.omitted") > 0);
     }
@@ -273,7 +273,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
     void aSessionThatWasNotReplicatedUnderPressureIsReplicatedAgain() throws Exception {
         Peer bob = account(2, "bob");
         Peer reader = anonymous(0);
-        String id = ThreeHeirs.enabled(reader);
+        String id = ReplicatedClusterFixture.enabled(reader);
         flood(bob, reader.jid, 20, 200_000);
         assertEquals(0, used(1, Resource.SESSION_REPLICAS));
 
@@ -293,7 +293,7 @@ final class SessionMemoryTest extends SmallMemoryCluster {
         String aliceId = detach(alice);
         flood(bob, alice.jid, 1, 1_000);
         Peer reader = anonymous(0);
-        ThreeHeirs.enabled(reader);
+        ReplicatedClusterFixture.enabled(reader);
         flood(bob, reader.jid, 15, 200_000);
         // This stands for the replicas of other nodes, of which the sessions' own node knows nothing.
         Budget replicas = cluster.node(1).core.memory().replicas();

@@ -41,7 +41,7 @@ final class SessionPoliciesTest {
                 .tables
                 .commit(change.build())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private void policy(ConflictPolicy policy) throws Exception {
@@ -64,16 +64,16 @@ final class SessionPoliciesTest {
     }
 
     @Test
-    void aSessionWithoutConnectionIsInNobodysWay() throws Exception {
+    void aDetachedSessionCausesNoConflict() throws Exception {
         policy(ConflictPolicy.REFUSE);
         Peer alice = cluster.node(0).client("alice", "a");
         assertNotNull(alice.enable(true, 0));
-        alice.breaks();
+        alice.breakConnection();
         assertInstanceOf(BindResult.Bound.class, bind(cluster.node(0), "a"));
     }
 
     @Test
-    void aResourceThatIsTakenIsReplacedByOneThatBeginsAlike() throws Exception {
+    void aResourceInUseGetsASuffix() throws Exception {
         policy(ConflictPolicy.RENAME);
         Peer alice = cluster.node(0).client("alice", "a");
         FullJid jid = assertInstanceOf(BindResult.Bound.class, bind(cluster.node(1), "a"))
@@ -124,7 +124,7 @@ final class SessionPoliciesTest {
     }
 
     @Test
-    void theOlderSessionEndsWhenNothingElseIsSaid() throws Exception {
+    void theOlderSessionIsReplacedByDefault() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         cluster.node(1).client("alice", "a");
         StreamError error = alice.ended();
@@ -134,7 +134,7 @@ final class SessionPoliciesTest {
     }
 
     @Test
-    void aDomainThatGoesTakesItsSessionsAlong() throws Exception {
+    void removingADomainEndsItsSessions() throws Exception {
         commit(Change.of().put("domains", "other.test", new byte[0]));
         Peer stays = cluster.node(1).client("alice", "a");
         Peer goes = Peer.bind(cluster.node(1), cluster.loop(), BareJid.of("bob@other.test"), "b");
@@ -146,20 +146,20 @@ final class SessionPoliciesTest {
     }
 
     @Test
-    void clientsAreSentElsewhereAndComponentsStay() throws Exception {
+    void clientsAreRedirectedAndComponentsStay() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b");
         Peer bridge = cluster.node(0).component("cb1");
-        cluster.node(0).core.evacuation().drainClients("node2.example.com");
+        cluster.node(0).core.drainer().drainClients("node2.example.com");
         StreamError error = alice.ended();
         assertNotNull(error);
         assertEquals("node2.example.com", error.host());
-        assertEquals("node2.example.com", cluster.node(0).core.sessions().elsewhere());
-        assertNull(cluster.node(1).core.sessions().elsewhere());
+        assertEquals("node2.example.com", cluster.node(0).core.sessions().redirectHost());
+        assertNull(cluster.node(1).core.sessions().redirectHost());
         bridge.expectNothing();
         bob.expectNothing();
-        cluster.node(0).core.evacuation().drainClients(null);
-        assertNull(cluster.node(0).core.sessions().elsewhere());
+        cluster.node(0).core.drainer().drainClients(null);
+        assertNull(cluster.node(0).core.sessions().redirectHost());
         cluster.node(0).client("alice", "a").expectNothing();
     }
 }

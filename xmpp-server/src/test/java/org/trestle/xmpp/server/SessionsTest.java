@@ -59,7 +59,7 @@ final class SessionsTest {
     }
 
     @Test
-    void aSessionWhoseJidIsGivenBackByAnotherNodeEnds() throws Exception {
+    void aSessionUnboundByAnotherNodeEnds() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Binding binding = cluster.node(1).directory.binding("alice@trestle.test", "a");
         assertNotNull(binding);
@@ -89,7 +89,7 @@ final class SessionsTest {
     }
 
     @Test
-    void theNumberOfSessionsIsWhatTheClusterSays() throws Exception {
+    void theSessionLimitFollowsTheClusterSetting() throws Exception {
         set("max_sessions", "1");
         cluster.node(0).client("alice", "1");
         BindResult result = new Peer(cluster.loop(), BareJid.of("alice@trestle.test")).bind(cluster.node(1), "2");
@@ -145,7 +145,7 @@ final class SessionsTest {
                 alice.expectMessage(round + "." + i);
             }
             if (round % 3 == 0) {
-                alice.breaks();
+                alice.breakConnection();
             }
         }
         bob.expectNothing();
@@ -194,13 +194,13 @@ final class SessionsTest {
         desk.available(3);
         phone.expectPresence(Presence.Type.AVAILABLE, desk.jid);
         desk.expectPresence(Presence.Type.AVAILABLE, phone.jid);
-        desk.breaks();
+        desk.breakConnection();
         phone.expectPresence(Presence.Type.UNAVAILABLE, desk.jid);
         phone.expectNothing();
     }
 
     @Test
-    void whoWasToldDirectlyIsToldOfTheGoodbyeOnce() throws Exception {
+    void recipientsOfDirectedPresenceGetUnavailableOnce() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
         Peer bridge = cluster.node(1).component("cb1");
         Peer alice = cluster.node(0).client("alice", "a");
@@ -225,14 +225,14 @@ final class SessionsTest {
         bridge.expectPresence(Presence.Type.AVAILABLE, alice.jid);
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, room));
         bridge.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
-        alice.breaks();
+        alice.breakConnection();
         bob.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);
         bob.expectNothing();
         bridge.expectNothing();
     }
 
     @Test
-    void aProbeIsAnsweredToThoseWhoWereTold() throws Exception {
+    void aProbeFromARecipientOfDirectedPresenceIsAnswered() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
         Peer alice = cluster.node(0).client("alice", "a").available(0);
         bob.send(Presence.of(Presence.Type.PROBE, null, alice.jid)).expectNothing();
@@ -244,7 +244,7 @@ final class SessionsTest {
     }
 
     @Test
-    void aNodeWithoutClusterEndsItsStreamsAndTakesNone() throws Exception {
+    void aNodeWithoutAQuorumEndsItsStreamsAndAcceptsNone() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bridge = cluster.node(0).component("cb1");
         Peer bob = cluster.node(1).client("bob", "b");

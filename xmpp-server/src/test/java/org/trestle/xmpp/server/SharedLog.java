@@ -125,7 +125,7 @@ final class SharedLog {
             reply = states.get(node).apply(next + 1, entries.get(next));
             applied.put(node, next + 1);
         }
-        states.get(node).settled();
+        states.get(node).batchApplied();
         return reply;
     }
 
@@ -240,7 +240,7 @@ final class SharedLog {
         }
 
         @Override
-        public CompletionStage<Void> handOver() {
+        public CompletionStage<Void> transferLeadership() {
             return CompletableFuture.completedFuture(null);
         }
 

@@ -14,10 +14,10 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.ManagementLimits;
 import org.trestle.xmpp.session.MemoryLimits;
 import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.session.StreamManagementLimits;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stream.ResumeResult;
@@ -26,7 +26,7 @@ import org.trestle.xmpp.stream.ResumeResult;
 abstract class SmallMemoryCluster {
     static final int MIB = 1024 * 1024;
     static final MemoryLimits MEMORY = new MemoryLimits(16 * MIB, 8 * MIB, 10 * MIB, 4 * MIB, 20_000);
-    static final Duration RESUMPTION = ManagementLimits.DEFAULT.resumption();
+    static final Duration RESUMPTION = StreamManagementLimits.DEFAULT.resumption();
 
     private static final List<Resource> BUDGETS = List.of(
             Resource.SESSION_MEMORY,
@@ -47,23 +47,23 @@ abstract class SmallMemoryCluster {
                         new SessionLimits(
                                 usual.maxSessions(),
                                 usual.maxDirected(),
-                                usual.excess(),
-                                usual.presences(),
-                                usual.hold(),
-                                usual.slowReader(),
+                                usual.maxExcessBytes(),
+                                usual.maxTrackedPresences(),
+                                usual.maxPause(),
+                                usual.slowReaderTimeout(),
                                 never,
                                 never,
                                 usual.management(),
                                 MEMORY,
                                 SessionCapacity.DEFAULT))
-                .withHeirs();
+                .withReplication();
     }
 
     @AfterEach
     void everythingIsReleased() throws Exception {
         try {
             for (Peer peer : peers) {
-                peer.closes();
+                peer.closeStream();
             }
             cluster.settleAll();
             // The standby takes over the sessions of a lost node, and then they expire like any other.
@@ -112,8 +112,8 @@ abstract class SmallMemoryCluster {
 
     /** Enables resumption, breaks the connection and returns the resumption ID. */
     static String detach(Peer peer) throws Exception {
-        String id = ThreeHeirs.enabled(peer);
-        peer.breaks();
+        String id = ReplicatedClusterFixture.enabled(peer);
+        peer.breakConnection();
         return id;
     }
 

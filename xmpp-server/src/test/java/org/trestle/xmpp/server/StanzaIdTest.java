@@ -100,7 +100,7 @@ final class StanzaIdTest {
     }
 
     @Test
-    void whatPosesAsAnIdOfTheAccountIsTakenOutAndTheRestStays() throws Exception {
+    void onlyForgedIdsOfTheAccountAreRemoved() throws Exception {
         Element origin = Element.of("origin-id", SID).attribute("id", "mine").build();
         Element other = id("room@cb1.trestle.test", "other");
         Element body = Element.of("body", Namespaces.CLIENT).text("a & b").build();
@@ -145,7 +145,7 @@ final class StanzaIdTest {
     }
 
     @Test
-    void aCopyOfWhatIsSentHasTheIdOfTheSendersAccount() throws Exception {
+    void aSentCarbonHasTheIdOfTheSendersAccount() throws Exception {
         Peer phone = cluster.node(1).client("alice", "phone");
         phone.send(Iq.of(
                 Iq.Type.SET,

@@ -47,7 +47,7 @@ final class StreamErrorsTest {
      * The server never sends this error. Authentication involves nothing outside the cluster, and the RFC requires
      * internal-server-error for failures within the administrative domain; see {@code theClusterIsNoRemoteEntity}.
      */
-    private static final Set<Condition> NEVER_SAID = EnumSet.of(Condition.REMOTE_CONNECTION_FAILED);
+    private static final Set<Condition> NEVER_SENT = EnumSet.of(Condition.REMOTE_CONNECTION_FAILED);
 
     /**
      * The servers: one with the default settings, one that is draining, one with short timeouts, and one that requires
@@ -71,7 +71,7 @@ final class StreamErrorsTest {
     }
 
     /** Accepts any credentials, but fails with an internal error for one user name. */
-    private static final class Trusting implements SaslMechanisms {
+    private static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslChannel channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN"));
@@ -132,14 +132,14 @@ final class StreamErrorsTest {
         return XmppServer.open(
                         settings,
                         node,
-                        new Trusting(),
+                        new AcceptAllMechanisms(),
                         node.accounts,
                         node.callBridges,
                         loops,
                         new SystemTimers(loops.next()),
                         node.registry)
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @AfterEach
@@ -148,10 +148,10 @@ final class StreamErrorsTest {
             each.close();
         }
         for (XmppServer server : servers) {
-            server.close().toCompletableFuture().get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+            server.close().toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
         cluster.close();
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private InetSocketAddress clients(int server) {
@@ -164,7 +164,7 @@ final class StreamErrorsTest {
     }
 
     private Wire say(String xml) throws Exception {
-        return kept(new Wire(clients(USUAL))).say(xml);
+        return kept(new Wire(clients(USUAL))).send(xml);
     }
 
     private Wire bound(int server, String account) throws Exception {
@@ -181,7 +181,7 @@ final class StreamErrorsTest {
                 .tables
                 .commit(change.build())
                 .toCompletableFuture()
-                .get(TestCluster.PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private Map<Condition, Provocation> provocations() {
@@ -197,30 +197,30 @@ final class StreamErrorsTest {
         all.put(Condition.HOST_UNKNOWN, () -> say(OPEN.replace("trestle.test", "nowhere.test")));
         all.put(Condition.IMPROPER_ADDRESSING, () -> say(OPEN.replace("to='trestle.test'", "")));
         all.put(Condition.INTERNAL_SERVER_ERROR, () -> say(OPEN + Wire.auth(WHO_FAILS)));
-        all.put(Condition.INVALID_FROM, () -> bound(USUAL, "mallory").say("<message from='alice@trestle.test'/>"));
+        all.put(Condition.INVALID_FROM, () -> bound(USUAL, "mallory").send("<message from='alice@trestle.test'/>"));
         all.put(Condition.INVALID_NAMESPACE, () -> say(OPEN.replace("jabber:client", "jabber:server")));
         all.put(
                 Condition.INVALID_XML,
-                () -> bound(USUAL, "mallory").say("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3'/>"));
+                () -> bound(USUAL, "mallory").send("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3'/>"));
         all.put(Condition.NOT_AUTHORIZED, () -> say(OPEN + "<message/>"));
-        all.put(Condition.NOT_WELL_FORMED, () -> bound(USUAL, "mallory").say("<message><a></b></message>"));
-        all.put(Condition.POLICY_VIOLATION, () -> bound(USUAL, "mallory").say("<a>".repeat(1_000)));
+        all.put(Condition.NOT_WELL_FORMED, () -> bound(USUAL, "mallory").send("<message><a></b></message>"));
+        all.put(Condition.POLICY_VIOLATION, () -> bound(USUAL, "mallory").send("<a>".repeat(1_000)));
         all.put(Condition.RESET, this::expired);
         all.put(Condition.RESOURCE_CONSTRAINT, this::oneComponentTooMany);
-        all.put(Condition.RESTRICTED_XML, () -> bound(USUAL, "mallory").say("<message><!-- --></message>"));
-        all.put(Condition.SEE_OTHER_HOST, this::sentElsewhere);
+        all.put(Condition.RESTRICTED_XML, () -> bound(USUAL, "mallory").send("<message><!-- --></message>"));
+        all.put(Condition.SEE_OTHER_HOST, this::redirected);
         all.put(Condition.SYSTEM_SHUTDOWN, this::withoutCluster);
         all.put(
                 Condition.UNDEFINED_CONDITION,
-                () -> bound(USUAL, "mallory").say("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3' h='9'/>"));
+                () -> bound(USUAL, "mallory").send("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3' h='9'/>"));
         all.put(Condition.UNSUPPORTED_ENCODING, () -> say("<?xml version='1.0' encoding='UTF-16'?>"));
         all.put(
                 Condition.UNSUPPORTED_FEATURE,
                 () -> kept(new Wire(clients(STRICT)))
-                        .say(OPEN + Wire.auth("mallory") + Wire.auth("mallory") + Wire.auth("mallory")));
+                        .send(OPEN + Wire.auth("mallory") + Wire.auth("mallory") + Wire.auth("mallory")));
         all.put(
                 Condition.UNSUPPORTED_STANZA_TYPE,
-                () -> bound(USUAL, "mallory").say("<message xmlns='jabber:server'/>"));
+                () -> bound(USUAL, "mallory").send("<message xmlns='jabber:server'/>"));
         all.put(Condition.UNSUPPORTED_VERSION, () -> say(OPEN.replace("version='1.0'", "version='0.9'")));
         return all;
     }
@@ -236,9 +236,9 @@ final class StreamErrorsTest {
         String other = OPEN.replace("trestle.test", "other.test");
         Wire wire = say(other);
         wire.until("</stream:features>");
-        wire.say(Wire.auth("oscar")).until("<success[^>]*>");
-        wire.say(other).until("</stream:features>");
-        wire.say("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
+        wire.send(Wire.auth("oscar")).until("<success[^>]*>");
+        wire.send(other).until("</stream:features>");
+        wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>")
                 .until("</bind></iq>");
         commit(Change.of().delete("domains", "other.test"));
         return wire;
@@ -253,18 +253,18 @@ final class StreamErrorsTest {
 
     private Wire expired() throws Exception {
         return kept(Wire.authenticated(clients(USUAL), WHO_EXPIRES))
-                .say("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");
+                .send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");
     }
 
-    private Wire sentElsewhere() throws Exception {
+    private Wire redirected() throws Exception {
         Wire wire = bound(LEAVING, "mallory");
-        servers.get(LEAVING).sendElsewhere("node3.trestle.test");
-        kept(new Wire(clients(LEAVING))).say(OPEN).until("<see-other-host[^>]*>node3.trestle.test</see-other-host>");
+        servers.get(LEAVING).drainClients("node3.trestle.test");
+        kept(new Wire(clients(LEAVING))).send(OPEN).until("<see-other-host[^>]*>node3.trestle.test</see-other-host>");
         return wire;
     }
 
     private Wire withoutCluster() throws Exception {
-        servers.get(LEAVING).sendElsewhere(null);
+        servers.get(LEAVING).drainClients(null);
         Wire wire = bound(LEAVING, "mallory");
         cluster.node(LEAVING).serve(false);
         return wire;
@@ -282,10 +282,10 @@ final class StreamErrorsTest {
     }
 
     @Test
-    void eachIsSaidInItsPlaceAndNobodyElseNotices() throws Exception {
+    void eachErrorIsSentWithoutAffectingOtherStreams() throws Exception {
         Map<Condition, Provocation> provocations = provocations();
         Set<Condition> covered = EnumSet.copyOf(provocations.keySet());
-        covered.addAll(NEVER_SAID);
+        covered.addAll(NEVER_SENT);
         assertEquals(EnumSet.allOf(Condition.class), covered);
         Wire alice = bound(USUAL, "alice");
         Wire bridge = component("cb1");
@@ -296,9 +296,9 @@ final class StreamErrorsTest {
                     .provoke()
                     .until("<stream:error><" + condition + " xmlns=.urn:ietf:params:xml:ns:xmpp-streams.[^>]*>.*"
                             + "</stream:error></stream:stream>");
-            alice.say("<message to='any@cb1.trestle.test'><body>" + condition + "</body></message>");
+            alice.send("<message to='any@cb1.trestle.test'><body>" + condition + "</body></message>");
             bridge.until("<body>" + condition + "</body>");
-            bridge.say("<message from='any@cb1.trestle.test' to='alice@trestle.test/r'><body>" + condition
+            bridge.send("<message from='any@cb1.trestle.test' to='alice@trestle.test/r'><body>" + condition
                     + "</body></message>");
             alice.until("<body>" + condition + "</body>");
         }

@@ -3,9 +3,9 @@ package org.trestle.xmpp.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.trestle.xmpp.server.RoomPeople.MUC;
-import static org.trestle.xmpp.server.RoomScene.assertDone;
-import static org.trestle.xmpp.server.RoomScene.assertRefused;
+import static org.trestle.xmpp.server.RoomClients.MUC;
+import static org.trestle.xmpp.server.RoomFixture.assertDone;
+import static org.trestle.xmpp.server.RoomFixture.assertRefused;
 
 import java.util.List;
 import java.util.UUID;
@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.BindResult;
 
 /** Anonymous users and guests cannot use up what belongs to accounts. */
-final class TemporaryUsersTest extends RoomBudgetScene {
+final class TemporaryUsersTest extends RoomBudgetFixture {
     private static final String OFFLINE = "of-account.offline";
 
     private BareJid offlineAccount(String name) throws Exception {
@@ -75,7 +75,7 @@ final class TemporaryUsersTest extends RoomBudgetScene {
         String invitation = "<x xmlns='" + MUC + "#user'><invite to='" + carol + "'/></x>";
         for (Peer host : List.of(anonymous(), account("alice"))) {
             presence(host, room("party"), 0);
-            RoomScene.sends(host, Message.Type.NORMAL, room("party").toString(), invitation);
+            RoomFixture.sends(host, Message.Type.NORMAL, room("party").toString(), invitation);
             cluster.settle();
         }
 

@@ -41,33 +41,33 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Heirs;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Questions;
+import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLog;
+import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
-import org.trestle.cluster.state.Everywhere;
 import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.NodeCommands;
+import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateHeirs;
-import org.trestle.cluster.state.StateNodes;
 import org.trestle.cluster.state.StateTables;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.LoginWatch;
+import org.trestle.xmpp.stream.LoginListener;
 
 /** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */
 final class TestCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
-    static final long PATIENCE_SECONDS = 90;
+    static final long TIMEOUT_SECONDS = 90;
 
     /**
      * The event loops that a round trip passes: the client's, the link's, the recipient's, and the same on the way
@@ -100,16 +100,16 @@ final class TestCluster implements AutoCloseable {
                     .callBridges
                     .addSecret(name, Secret.of("secret-of-" + name))
                     .toCompletableFuture()
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     /** Enables session replication, so that resumable sessions survive their nodes. */
-    TestCluster withHeirs() throws Exception {
+    TestCluster withReplication() throws Exception {
         for (Node node : nodes) {
-            Change level = node.state.bears(node.id, 1 << 30);
+            Change level = node.state.memberRowsChange(node.id, 1 << 30);
             assertNotNull(level);
-            node.tables.commit(level).toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            node.tables.commit(level).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
         settle();
         return this;
@@ -120,9 +120,9 @@ final class TestCluster implements AutoCloseable {
         Node node = new Node(nodes.size(), SessionLimits.DEFAULT);
         nodes.add(node);
         node.tables
-                .commit(node.state.bears(node.id, 1 << 30))
+                .commit(node.state.memberRowsChange(node.id, 1 << 30))
                 .toCompletableFuture()
-                .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         settle();
         return node;
     }
@@ -152,7 +152,7 @@ final class TestCluster implements AutoCloseable {
         for (int hop = 0; hop < HOPS; hop++) {
             for (EventLoopGroup group : List.of(loops, busLoops)) {
                 for (EventExecutor loop : group) {
-                    loop.submit(() -> {}).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    loop.submit(() -> {}).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 }
             }
         }
@@ -162,7 +162,7 @@ final class TestCluster implements AutoCloseable {
     void settleAll() throws Exception {
         for (EventLoopGroup group : List.of(loops, busLoops)) {
             for (EventExecutor loop : group) {
-                loop.schedule(() -> {}, 5, TimeUnit.MILLISECONDS).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                loop.schedule(() -> {}, 5, TimeUnit.MILLISECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             }
         }
         settle();
@@ -189,13 +189,13 @@ final class TestCluster implements AutoCloseable {
                 .filter(candidate -> !candidate.dead && !candidate.cutOff)
                 .findFirst()
                 .orElseThrow();
-        new StateNodes(() -> other.end)
+        new NodeCommands(() -> other.end)
                 .lost(node.id, node.epoch)
                 .toCompletableFuture()
-                .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         nodes.stream()
                 .filter(sender -> sender != node)
-                .forEach(sender -> sender.lanes.get(0).execute(() -> sender.giveBack(node.id)));
+                .forEach(sender -> sender.lanes.get(0).execute(() -> sender.onReturned(node.id)));
     }
 
     @Override
@@ -204,8 +204,8 @@ final class TestCluster implements AutoCloseable {
             node.core.close("the test is over", false);
         }
         derivation.close();
-        busLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        busLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     static String digest(String streamId, String secret) throws Exception {
@@ -220,7 +220,7 @@ final class TestCluster implements AutoCloseable {
         final ReplicatedLog end;
         final StateTables tables;
         final StateDirectory directory;
-        final StateHeirs heirs;
+        final StandbySelector standbys;
         private final ClusterState state;
         final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
@@ -236,24 +236,24 @@ final class TestCluster implements AutoCloseable {
         private final List<Consumer<Boolean>> servingListeners = new CopyOnWriteArrayList<>();
         private final List<Runnable> waitingForWritable = new CopyOnWriteArrayList<>();
         private volatile BiConsumer<NodeId, ByteBuf> receiver = (node, frame) -> {};
-        private final AtomicLong underWay = new AtomicLong();
+        private final AtomicLong inFlightBytes = new AtomicLong();
         private final List<Runnable> jam = new ArrayList<>();
         private boolean jammed;
-        private volatile Consumer<Returned> taker = back -> {};
-        private final List<Returned> unacknowledged = new CopyOnWriteArrayList<>();
+        private volatile Consumer<ReturnedFrame> returnHandler = back -> {};
+        private final List<ReturnedFrame> unacknowledged = new CopyOnWriteArrayList<>();
         volatile boolean dead;
         /** Whether barriers on this node never complete, as if its peers had stopped acknowledging frames. */
-        volatile boolean unheard;
+        volatile boolean barriersBlocked;
 
         /** Whether this node's standby has stopped acknowledging replication frames. */
-        volatile boolean unconfirmed;
+        volatile boolean standbyAcksBlocked;
         /**
          * Whether this node keeps delivered frames as unacknowledged, so that they are returned if their destination is
          * lost.
          */
-        volatile boolean remembers;
+        volatile boolean keepsDeliveredFrames;
         /** Selects the outgoing frames that are silently dropped. */
-        volatile Predicate<ByteBuf> swallows = frame -> false;
+        volatile Predicate<ByteBuf> dropsFrames = frame -> false;
 
         /** How long the other nodes have received nothing from this one. */
         volatile Duration silence = Duration.ZERO;
@@ -269,15 +269,15 @@ final class TestCluster implements AutoCloseable {
             id = new NodeId("00000000000000a" + (index + 1));
             end = log.end(id);
             state = log.join(id);
-            Everywhere others = log::everywhere;
+            ApplyBarrier others = log::everywhere;
             tables = new StateTables(state, () -> end, others).declaredOnly();
             directory = new StateDirectory(state, () -> end, () -> id, others);
-            heirs = new StateHeirs(state, tables, () -> id);
+            standbys = new StandbySelector(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
             member = new MemberRecord(id, "node" + index, address, address);
             epoch = up();
             ClusterKey key = new ClusterKey(tables, new SecureRandom());
-            key.ensure().toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             callBridges = new TableCallBridges(tables, new SecureRandom());
             accounts = new TableAccounts(tables, derivation, timers::now);
             core = new ServerCore(new ServerCore.Parts(
@@ -291,7 +291,7 @@ final class TestCluster implements AutoCloseable {
                     timers,
                     registry,
                     services,
-                    new LoginWatch() {
+                    new LoginListener() {
                         @Override
                         public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
                             refusals.add(who + " " + cause + ": " + words);
@@ -324,24 +324,24 @@ final class TestCluster implements AutoCloseable {
         }
 
         /** Starts a new epoch, as a node does that regains its quorum without having been declared lost. */
-        void beginAnew() throws Exception {
+        void startNewEpoch() throws Exception {
             up();
             serve(true);
             settle();
         }
 
-        /** The same as {@link #beginAnew} at feature level 5, where a fenced node keeps its sessions. */
+        /** The same as {@link #startNewEpoch} at feature level 5, where a fenced node keeps its sessions. */
         void recover() throws Exception {
-            new StateNodes(() -> end).recovered(member).toCompletableFuture().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            new NodeCommands(() -> end).recovered(member).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             serve(true);
             settle();
         }
 
         private long up() throws Exception {
-            return new StateNodes(() -> end)
+            return new NodeCommands(() -> end)
                     .up(member)
                     .toCompletableFuture()
-                    .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .index();
         }
 
@@ -382,24 +382,24 @@ final class TestCluster implements AutoCloseable {
         }
 
         /** Returns the unacknowledged frames that this node has sent to the lost node. */
-        void giveBack(NodeId lost) {
-            for (Returned back : unacknowledged) {
+        void onReturned(NodeId lost) {
+            for (ReturnedFrame back : unacknowledged) {
                 if (back.node().equals(lost) && unacknowledged.remove(back)) {
-                    taker.accept(back);
+                    returnHandler.accept(back);
                     back.frame().release();
                 }
             }
         }
 
         @Override
-        public void giveBack(@Nullable Consumer<Returned> to) {
-            taker = to == null ? back -> {} : to;
+        public void onReturned(@Nullable Consumer<ReturnedFrame> to) {
+            returnHandler = to == null ? back -> {} : to;
         }
 
         /** Keeps the frame until the test has it returned, regardless of whether this node is serving. */
         @Override
-        public boolean keep(ByteBuf frame) {
-            unacknowledged.add(new Returned(id, frame, timers.now(), directory.position()));
+        public boolean holdUntilServing(ByteBuf frame) {
+            unacknowledged.add(new ReturnedFrame(id, frame, timers.now(), directory.appliedIndex()));
             return true;
         }
 
@@ -411,44 +411,44 @@ final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Verdict sendOrKeep(NodeId node, ByteBuf frame) {
+        public SendResult sendOrQueue(NodeId node, ByteBuf frame) {
             if (dead || !other(node).dead) {
                 return send(node, frame);
             }
-            unacknowledged.add(new Returned(node, frame, timers.now(), directory.position()));
-            return Verdict.SENT;
+            unacknowledged.add(new ReturnedFrame(node, frame, timers.now(), directory.appliedIndex()));
+            return SendResult.SENT;
         }
 
         @Override
-        public Verdict sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
-            Verdict verdict = sendOrKeep(node, frame);
-            if (!unconfirmed && !loop().isShuttingDown()) {
+        public SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
+            SendResult verdict = sendOrQueue(node, frame);
+            if (!standbyAcksBlocked && !loop().isShuttingDown()) {
                 loop().execute(had);
             }
             return verdict;
         }
 
         @Override
-        public Verdict send(NodeId node, ByteBuf frame) {
+        public SendResult send(NodeId node, ByteBuf frame) {
             Node target = other(node);
-            if (swallows.test(frame)) {
+            if (dropsFrames.test(frame)) {
                 frame.release();
-                return Verdict.SENT;
+                return SendResult.SENT;
             }
             if (target.cutOff) {
-                unacknowledged.add(new Returned(node, frame, timers.now(), directory.position()));
-                return Verdict.SENT;
+                unacknowledged.add(new ReturnedFrame(node, frame, timers.now(), directory.appliedIndex()));
+                return SendResult.SENT;
             }
             if (dead || target.dead) {
                 frame.release();
-                return Verdict.UNREACHABLE;
+                return SendResult.UNREACHABLE;
             }
-            if (remembers) {
-                unacknowledged.add(new Returned(node, frame.copy(), timers.now(), directory.position()));
+            if (keepsDeliveredFrames) {
+                unacknowledged.add(new ReturnedFrame(node, frame.copy(), timers.now(), directory.appliedIndex()));
             }
             frames.incrementAndGet();
             int size = frame.readableBytes();
-            long waiting = underWay.addAndGet(size);
+            long waiting = inFlightBytes.addAndGet(size);
             EventLoop lane =
                     target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
             target.arriving(() -> lane.execute(() -> {
@@ -456,30 +456,30 @@ final class TestCluster implements AutoCloseable {
                     target.receiver.accept(id, frame);
                 }
                 frame.release();
-                if (underWay.addAndGet(-size) < CONGESTED_BYTES && !congested) {
+                if (inFlightBytes.addAndGet(-size) < CONGESTED_BYTES && !congested) {
                     wakeWaiting();
                 }
             }));
-            return congested || waiting > CONGESTED_BYTES ? Verdict.CONGESTED : Verdict.SENT;
+            return congested || waiting > CONGESTED_BYTES ? SendResult.CONGESTED : SendResult.SENT;
         }
 
         @Override
         public void onWritable(NodeId node, Runnable task) {
             waitingForWritable.add(task);
-            if (!congested && underWay.get() < CONGESTED_BYTES) {
+            if (!congested && inFlightBytes.get() < CONGESTED_BYTES) {
                 wakeWaiting();
             }
         }
 
         @Override
-        public void onHad(Runnable task) {
-            if (!unheard) {
+        public void onAcknowledged(Runnable task) {
+            if (!barriersBlocked) {
                 task.run();
             }
         }
 
         @Override
-        public void whenSilent(NodeId node, Runnable task) {
+        public void whenDrained(NodeId node, Runnable task) {
             arriving(() -> lanes.get(0).execute(() -> lanes.get(1).execute(task)));
         }
 
@@ -509,14 +509,14 @@ final class TestCluster implements AutoCloseable {
         }
 
         @Override
-        public Questions questions() {
+        public NodeRpc rpc() {
             questions.incrementAndGet();
-            return new TestQuestions(node -> dead || other(node).dead ? null : other(node).answers, answers);
+            return new TestNodeRpc(node -> dead || other(node).dead ? null : other(node).answers, answers);
         }
 
         @Override
-        public Heirs heirs() {
-            return heirs;
+        public StandbyAssignment standbys() {
+            return standbys;
         }
 
         @Override

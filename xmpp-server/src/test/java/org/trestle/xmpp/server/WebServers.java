@@ -12,48 +12,54 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
-import org.trestle.node.web.XmppBosh;
-import org.trestle.node.web.XmppWebSocket;
+import org.trestle.node.web.BoshRoute;
+import org.trestle.node.web.XmppWebSocketRoute;
 
 /** Two complete servers that also accept clients over HTTP. */
 abstract class WebServers extends RealServers {
     /** The limit of unauthenticated connections per address. */
-    static final int STRANGERS = 3;
+    static final int MAX_UNAUTHENTICATED_CONNECTIONS = 3;
 
     static final int UNAUTHENTICATED = 16 * 1024;
     static final int STANZA = 256 * 1024;
 
-    final List<HttpServer> doors = new ArrayList<>();
+    final List<HttpServer> httpServers = new ArrayList<>();
     private final List<SharedPort> ports = new ArrayList<>();
 
     @BeforeEach
-    void opensTheDoors() throws Exception {
+    void openHttpPorts() throws Exception {
         for (XmppServer server : servers) {
-            HttpServer door = new HttpServer(new HttpServer.Settings(
+            HttpServer httpServer = new HttpServer(new HttpServer.Settings(
                     List.of(
-                            new XmppWebSocket(server::web, UNAUTHENTICATED, STANZA),
-                            new XmppBosh(server::web, UNAUTHENTICATED, STANZA)),
+                            new XmppWebSocketRoute(server::web, UNAUTHENTICATED, STANZA),
+                            new BoshRoute(server::web, UNAUTHENTICATED, STANZA)),
                     () -> {
                         throw new IllegalStateException("no TLS here");
                     },
                     address -> false,
                     new HttpLimits(
-                            1000, STRANGERS, 8192, 16_384, 64 << 20, Duration.ofSeconds(20), Duration.ofSeconds(75))));
-            doors.add(door);
+                            1000,
+                            MAX_UNAUTHENTICATED_CONNECTIONS,
+                            8192,
+                            16_384,
+                            64 << 20,
+                            Duration.ofSeconds(20),
+                            Duration.ofSeconds(75))));
+            httpServers.add(httpServer);
             ports.add(SharedPort.open(
                             loops,
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                             new SharedPort.Settings(
-                                    List.of(door), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT))
+                                    List.of(httpServer), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT))
                     .toCompletableFuture()
                     .get(90, TimeUnit.SECONDS));
         }
     }
 
     @AfterEach
-    void closesThem() {
+    void closeHttpPorts() {
         ports.forEach(SharedPort::close);
-        doors.forEach(HttpServer::close);
+        httpServers.forEach(HttpServer::close);
     }
 
     int port(int server) {

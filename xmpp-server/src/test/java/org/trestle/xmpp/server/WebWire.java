@@ -65,21 +65,22 @@ final class WebWire implements AutoCloseable {
     /** Returns a client that has authenticated but not bound a resource. */
     static WebWire authenticated(int port, String account) throws Exception {
         WebWire wire = new WebWire(port);
-        wire.say(OPEN).until("<stream:features.*</stream:features>");
-        wire.say(Wire.auth(account)).until("<success[^>]*>");
-        wire.say(OPEN).until("<stream:features.*</stream:features>");
+        wire.send(OPEN).until("<stream:features.*</stream:features>");
+        wire.send(Wire.auth(account)).until("<success[^>]*>");
+        wire.send(OPEN).until("<stream:features.*</stream:features>");
         return wire;
     }
 
     static WebWire client(int port, String account, String resource) throws Exception {
         WebWire wire = authenticated(port, account);
-        wire.say("<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>"
-                        + resource + "</resource></bind></iq>")
+        wire.send(
+                        "<iq xmlns='jabber:client' type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>"
+                                + resource + "</resource></bind></iq>")
                 .until("<iq .*" + account + "@trestle.test/" + resource + ".*</iq>");
         return wire;
     }
 
-    WebWire say(String element) throws Exception {
+    WebWire send(String element) throws Exception {
         socket.sendText(element, true).get(90, TimeUnit.SECONDS);
         return this;
     }
@@ -107,7 +108,7 @@ final class WebWire implements AutoCloseable {
     }
 
     /** Aborts the connection without a close frame. */
-    void breaks() {
+    void abort() {
         socket.abort();
     }
 

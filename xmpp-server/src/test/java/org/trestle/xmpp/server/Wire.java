@@ -27,7 +27,7 @@ final class Wire implements AutoCloseable {
 
     static Wire client(InetSocketAddress address, String account, String resource) throws IOException {
         Wire wire = authenticated(address, account);
-        wire.say("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
+        wire.send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
                         + "</resource></bind></iq>")
                 .until(account + "@trestle.test/" + resource + ".*</iq>");
         return wire;
@@ -49,9 +49,9 @@ final class Wire implements AutoCloseable {
         Wire wire = new Wire(address);
         String open = "<?xml version='1.0'?><stream:stream to='" + domain + "' version='1.0' xmlns='jabber:client'"
                 + " xmlns:stream='http://etherx.jabber.org/streams'>";
-        wire.say(open).until("</stream:features>");
-        wire.say(auth(account)).until("<success[^>]*>");
-        wire.say(open).until(feature + ".*</stream:features>");
+        wire.send(open).until("</stream:features>");
+        wire.send(auth(account)).until("<success[^>]*>");
+        wire.send(open).until(feature + ".*</stream:features>");
         return wire;
     }
 
@@ -64,13 +64,13 @@ final class Wire implements AutoCloseable {
 
     static Wire component(InetSocketAddress address, String name, String secret) throws Exception {
         Wire wire = new Wire(address);
-        Matcher header = wire.say("<stream:stream to='" + name + ".trestle.test' xmlns='jabber:component:accept'"
+        Matcher header = wire.send("<stream:stream to='" + name + ".trestle.test' xmlns='jabber:component:accept'"
                         + " xmlns:stream='http://etherx.jabber.org/streams'>")
                 .until("<stream:stream[^>]* id=['\"]([^'\"]+)['\"][^>]*>");
-        return wire.say("<handshake>" + TestCluster.digest(header.group(1), secret) + "</handshake>");
+        return wire.send("<handshake>" + TestCluster.digest(header.group(1), secret) + "</handshake>");
     }
 
-    Wire say(String xml) throws IOException {
+    Wire send(String xml) throws IOException {
         socket.getOutputStream().write(xml.getBytes(StandardCharsets.UTF_8));
         return this;
     }
@@ -104,7 +104,7 @@ final class Wire implements AutoCloseable {
     }
 
     /** Resets the connection without ending the stream. */
-    void breaks() throws IOException {
+    void abort() throws IOException {
         socket.setSoLinger(true, 0);
         socket.close();
     }

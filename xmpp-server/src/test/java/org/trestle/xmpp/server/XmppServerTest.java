@@ -30,7 +30,7 @@ final class XmppServerTest extends RealServers {
                 node, List.of(new InetSocketAddress("127.0.0.2", port), new InetSocketAddress("127.0.0.3", port))));
         for (InetSocketAddress address : servers.get(1).clients()) {
             try (Wire client = new Wire(address)) {
-                client.say("<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client'"
+                client.send("<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client'"
                                 + " xmlns:stream='http://etherx.jabber.org/streams'>")
                         .until("</stream:features>");
             }
@@ -45,17 +45,18 @@ final class XmppServerTest extends RealServers {
     }
 
     @Test
-    void strangersMakeAccountsOnlyWhereThatIsSwitchedOn() throws Exception {
+    void registrationWorksOnlyWhenEnabled() throws Exception {
         String open = "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client'"
                 + " xmlns:stream='http://etherx.jabber.org/streams'>";
         String register = "<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>Zoe</username>"
                 + "<password>pw</password></query></iq>";
         try (Wire off = new Wire(clients(0))) {
-            String features =
-                    off.say(open).until("<stream:features>.*</stream:features>").group();
+            String features = off.send(open)
+                    .until("<stream:features>.*</stream:features>")
+                    .group();
             assertFalse(features.contains("iq-register"), features);
-            off.say(register).until("<iq[^>]* type=.error.[^>]*>.*<service-unavailable");
-            off.say("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>").until("<not-authorized");
+            off.send(register).until("<iq[^>]* type=.error.[^>]*>.*<service-unavailable");
+            off.send("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>").until("<not-authorized");
         }
         cluster.node(1)
                 .tables
@@ -65,22 +66,22 @@ final class XmppServerTest extends RealServers {
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         try (Wire on = new Wire(clients(0))) {
-            on.say(open).until("<register xmlns=.http://jabber.org/features/iq-register.*</stream:features>");
-            on.say("<iq type='get' id='g'><query xmlns='jabber:iq:register'/></iq>")
+            on.send(open).until("<register xmlns=.http://jabber.org/features/iq-register.*</stream:features>");
+            on.send("<iq type='get' id='g'><query xmlns='jabber:iq:register'/></iq>")
                     .until("<username/><password/></query></iq>");
-            on.say(register).until("<iq[^>]* type=.result.");
+            on.send(register).until("<iq[^>]* type=.result.");
             assertTrue(cluster.node(1).accounts.exists("zoe@trestle.test"));
-            on.say(register).until("<conflict");
-            on.say(register.replace("<password>pw</password>", "")).until("<not-acceptable");
+            on.send(register).until("<conflict");
+            on.send(register.replace("<password>pw</password>", "")).until("<not-acceptable");
         }
     }
 
     /** RFC 6120 10.1 requires in-order processing, even if the stanzas arrive in one write. */
     @Test
-    void whatIsSaidBehindAChangeOfOnesAccountGoesByIt() throws Exception {
+    void aStanzaAfterABlockRequestIsSubjectToIt() throws Exception {
         try (Wire alice = Wire.client(clients(0), "alice", "a")) {
             for (int i = 0; i < 20; i++) {
-                alice.say("<iq type='set' id='b" + i + "'><block xmlns='urn:xmpp:blocking'><item jid='x" + i
+                alice.send("<iq type='set' id='b" + i + "'><block xmlns='urn:xmpp:blocking'><item jid='x" + i
                                 + "@trestle.test'/></block></iq><message to='x" + i
                                 + "@trestle.test' type='chat' id='m" + i + "'><body>hi</body></message>")
                         .until("<iq[^>]* id=.b" + i + ".*<message[^>]* id=.m" + i + ".*<blocked ");
@@ -89,17 +90,17 @@ final class XmppServerTest extends RealServers {
     }
 
     @Test
-    void aClientSaysThatNobodyLooksAtIt() throws Exception {
+    void aClientCanIndicateThatItIsInactive() throws Exception {
         try (Wire offered = Wire.authenticated(clients(1), "carol", "<csi xmlns=.urn:xmpp:csi:0./>");
                 Wire bob = Wire.client(clients(1), "bob", "b");
                 Wire alice = Wire.client(clients(0), "alice", "a")) {
-            bob.say("<inactive xmlns='urn:xmpp:csi:0'/><iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>")
+            bob.send("<inactive xmlns='urn:xmpp:csi:0'/><iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>")
                     .until("<iq[^>]* id=.p.");
-            alice.say("<presence to='bob@trestle.test/b'><status>1</status></presence>"
+            alice.send("<presence to='bob@trestle.test/b'><status>1</status></presence>"
                     + "<presence to='bob@trestle.test/b'><status>2</status></presence>"
                     + "<message to='bob@trestle.test/b' type='chat'><body>hi</body></message>");
             assertFalse(bob.until("<presence.*<body>hi").group().contains("<status>1"));
-            bob.say("<active xmlns='urn:xmpp:csi:0'/><sleepy xmlns='urn:xmpp:csi:0'/>")
+            bob.send("<active xmlns='urn:xmpp:csi:0'/><sleepy xmlns='urn:xmpp:csi:0'/>")
                     .until("unsupported-stanza-type");
         }
     }
@@ -110,18 +111,18 @@ final class XmppServerTest extends RealServers {
                 Wire bob = Wire.client(clients(1), "bob", "b");
                 Wire bridge = Wire.component(components(1), "cb1", "secret-of-cb1")) {
             bridge.until("<handshake/>");
-            alice.say("<presence/>").until("<presence[^>]* from=.alice@trestle.test/a.");
-            alice.say("<message to='bob@trestle.test/b' type='chat' id='1'><body  xml:lang='en'>x &amp; y</body>"
+            alice.send("<presence/>").until("<presence[^>]* from=.alice@trestle.test/a.");
+            alice.send("<message to='bob@trestle.test/b' type='chat' id='1'><body  xml:lang='en'>x &amp; y</body>"
                     + "<any xmlns='urn:any' a='1'/></message>");
             bob.until("<message[^>]* from=.alice@trestle.test/a.[^>]*><body  xml:lang='en'>x &amp; y</body>"
                     + "<any xmlns='urn:any' a='1'/></message>");
-            bob.say("<iq type='get' id='p' to='cb1.trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>");
+            bob.send("<iq type='get' id='p' to='cb1.trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>");
             bridge.until("<iq[^>]* from=.bob@trestle.test/b.[^>]*><ping xmlns='urn:xmpp:ping'/></iq>");
-            bridge.say("<iq type='result' id='p' from='cb1.trestle.test' to='bob@trestle.test/b'/>");
+            bridge.send("<iq type='result' id='p' from='cb1.trestle.test' to='bob@trestle.test/b'/>");
             bob.until("<iq[^>]* from=.cb1.trestle.test.");
-            bridge.say("<message from='room@cb1.trestle.test' to='alice@trestle.test'><body>hi</body></message>");
+            bridge.send("<message from='room@cb1.trestle.test' to='alice@trestle.test'><body>hi</body></message>");
             alice.until("<message[^>]* from=.room@cb1.trestle.test.[^>]*><body>hi</body></message>");
-            bob.say("<message to='nobody@trestle.test' type='chat' id='2'><body>?</body></message>");
+            bob.send("<message to='nobody@trestle.test' type='chat' id='2'><body>?</body></message>");
             bob.until("<message[^>]* type=.error.[^>]*>.*<service-unavailable");
             MeterRegistry meters = cluster.node(1).registry;
             assertEquals(1, meters.get("xmpp.sessions").gauge().value());
@@ -134,17 +135,17 @@ final class XmppServerTest extends RealServers {
     void aSessionIsResumedThreeTimesAndLosesNothing() throws Exception {
         try (Wire alice = Wire.client(clients(1), "alice", "a")) {
             Wire bob = Wire.client(clients(0), "bob", "b");
-            String id = bob.say("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
+            String id = bob.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>")
                     .until("<enabled xmlns='urn:xmpp:sm:3' id='([^']+)' resume='true' max='300'/>")
                     .group(1);
             for (int round = 0; round < 3; round++) {
-                bob.breaks();
+                bob.abort();
                 for (int i = 0; i < 10; i++) {
-                    alice.say("<message to='bob@trestle.test/b' type='chat'><body>" + (round * 10 + i)
+                    alice.send("<message to='bob@trestle.test/b' type='chat'><body>" + (round * 10 + i)
                             + "</body></message>");
                 }
                 bob = Wire.authenticated(clients(0), "bob");
-                bob.say("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='" + (round * 10) + "'/>"
+                bob.send("<resume xmlns='urn:xmpp:sm:3' previd='" + id + "' h='" + (round * 10) + "'/>"
                                 + "<message to='alice@trestle.test/a' type='chat'><body>" + round + "</body></message>")
                         .until("<resumed xmlns='urn:xmpp:sm:3' previd='" + id + "' h='" + round + "'/>");
                 for (int i = 0; i < 10; i++) {
@@ -168,15 +169,15 @@ final class XmppServerTest extends RealServers {
                                 .append(round * 20 + i)
                                 .append("</body></message>");
                     }
-                    bob.say(many.toString());
+                    bob.send(many.toString());
                     for (int i = 0; i < 20; i++) {
                         alice.until("<body>" + (round * 20 + i) + "</body>");
                     }
-                    alice.breaks();
+                    alice.abort();
                 }
             }
             first.until("<conflict");
-            bob.say("<iq type='get' id='end' to='trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>");
+            bob.send("<iq type='get' id='end' to='trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>");
             assertFalse(bob.until("^(.*)<iq[^>]* id=.end.").group(1).contains("error"));
         }
     }
@@ -192,7 +193,7 @@ final class XmppServerTest extends RealServers {
             CompletableFuture<Void> flood = CompletableFuture.runAsync(() -> {
                 try {
                     for (int i = 0; i < messages; i++) {
-                        alice.say("<message to='bob@trestle.test/b' type='chat'><body>" + i + ":" + filling
+                        alice.send("<message to='bob@trestle.test/b' type='chat'><body>" + i + ":" + filling
                                 + "</body></message>");
                     }
                 } catch (IOException broken) {
@@ -201,7 +202,7 @@ final class XmppServerTest extends RealServers {
             });
             // Bob reads nothing until the server has stopped reading from alice; others are served meanwhile.
             for (int i = 0; !flood.isDone() && cluster.node(0).counted("xmpp.source.held") == 0; i++) {
-                carol.say("<iq type='get' id='k" + i + "' to='trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                carol.send("<iq type='get' id='k" + i + "' to='trestle.test'><ping xmlns='urn:xmpp:ping'/></iq>")
                         .until("<iq[^>]* id=.k" + i + ".");
             }
             assertTrue(cluster.node(0).counted("xmpp.source.held") > 0);
@@ -220,7 +221,7 @@ final class XmppServerTest extends RealServers {
         }
         try (Wire bridge = Wire.component(components(0), "cb1", "secret-of-cb1")) {
             bridge.until("<handshake/>");
-            bridge.say("<message from='mallory@other.invalid' to='alice@trestle.test'><body>hi</body></message>");
+            bridge.send("<message from='mallory@other.invalid' to='alice@trestle.test'><body>hi</body></message>");
             bridge.until("<invalid-from");
         }
     }
@@ -234,17 +235,17 @@ final class XmppServerTest extends RealServers {
             cluster.node(0).serve(true);
             servers.get(0).updatePorts().toCompletableFuture().get(90, TimeUnit.SECONDS);
             try (Wire again = Wire.client(clients(0), "alice", "a")) {
-                again.say("<message to='bob@trestle.test/b'><body>back</body></message>");
+                again.send("<message to='bob@trestle.test/b'><body>back</body></message>");
                 bob.until("<body>back</body>");
             }
         }
     }
 
     @Test
-    void closingTellsEverybodyAndGivesTheJidsBack() throws Exception {
+    void closingEndsAllStreamsAndUnbindsTheirJids() throws Exception {
         try (Wire alice = Wire.client(clients(0), "alice", "a");
                 Wire bob = Wire.client(clients(1), "bob", "b")) {
-            alice.say("<presence to='bob@trestle.test/b'/>");
+            alice.send("<presence to='bob@trestle.test/b'/>");
             bob.until("<presence[^>]* from=.alice@trestle.test/a.");
             CompletableFuture<Void> closed = servers.get(0).close().toCompletableFuture();
             alice.until("<system-shutdown");

@@ -41,7 +41,8 @@ final class FootprintTest {
 
     private static @Nullable String lang(String ofStream, Token.Child message) {
         return assertInstanceOf(
-                        Reading.Valid.class, StanzaReader.ofClient(ofStream).read(message))
+                        StanzaParseResult.Valid.class,
+                        StanzaReader.ofClient(ofStream).read(message))
                 .stanza()
                 .lang();
     }

@@ -36,7 +36,7 @@ final class StanzaTest {
                 "<iq id='1&apos;2' type='result'/>",
                 "<iq to='b' id='1' type='get'><query xmlns='jabber:iq:version'/></iq>",
             })
-    void isWrittenAsItCame(String text) {
+    void roundTripsUnchanged(String text) {
         assertEquals(text, written(valid(text, Namespaces.CLIENT)));
     }
 
@@ -48,13 +48,13 @@ final class StanzaTest {
                 "<message><body>%s</body></message>",
                 "<message id='%s'/>",
             })
-    void aMessageForManyIsWrittenLikeAnyOther(String pattern) {
+    void aBroadcastIsSerializedLikeAnyMessage(String pattern) {
         for (int length : new int[] {1, 1_950, 2_048, 9_000
         }) { // These lengths are around the size of the writer's internal array.
             String text = pattern.formatted("x".repeat(length));
             Message plain = (Message) valid(text, Namespaces.CLIENT);
             Message shared = (Message) valid(text, Namespaces.CLIENT);
-            shared.forMany();
+            shared.prepareBroadcast();
             assertEquals(text, written(shared));
             for (Jid to : List.of(Jid.of("d@e/it's"), Jid.of("f@g"))) {
                 assertEquals(written(plain.withTo(to)), written(shared.withTo(to)));
@@ -64,10 +64,10 @@ final class StanzaTest {
     }
 
     @Test
-    void theContentOfAMessageForManyCanBeThatOfOthers() {
+    void aBroadcastPayloadCanBeReused() {
         Jid from = Jid.of("a@b/c");
         Payload content = Payload.of("<x/>".getBytes(StandardCharsets.UTF_8));
-        new Message(Message.Type.CHAT, null, from, "1", null, content).forMany();
+        new Message(Message.Type.CHAT, null, from, "1", null, content).prepareBroadcast();
         assertEquals(
                 List.of(
                         "<message from='d@e' id='1' type='chat'><x/></message>",
@@ -109,7 +109,7 @@ final class StanzaTest {
     }
 
     @Test
-    void aStanzaWithAPrefixIsWrittenAnew() {
+    void aPrefixedStanzaIsReserialized() {
         assertEquals(
                 "<message><b xmlns='other'/><body>x</body></message>",
                 written(valid(
@@ -160,8 +160,9 @@ final class StanzaTest {
                 "<iq id='1' type='get'/> | <iq id='1' type='error'><error type='modify'><bad-request",
                 "<iq type='get'><x/></iq> | <iq type='error'><error type='modify'><bad-request",
             })
-    void whatCannotBeProcessedIsAnswered(String text, String reply) {
-        Reading.Refused refused = assertInstanceOf(Reading.Refused.class, read(text, Namespaces.CLIENT));
+    void invalidStanzasGetAnError(String text, String reply) {
+        StanzaParseResult.Refused refused =
+                assertInstanceOf(StanzaParseResult.Refused.class, read(text, Namespaces.CLIENT));
         String written = written(present(refused.reply()));
         assertEquals(reply, written.substring(0, Math.min(reply.length(), written.length())));
     }
@@ -175,15 +176,15 @@ final class StanzaTest {
                 "<presence type='error' to='@'/>"
             })
     void errorsAndResultsAreNeverAnswered(String text) {
-        assertNull(assertInstanceOf(Reading.Refused.class, read(text, Namespaces.CLIENT))
+        assertNull(assertInstanceOf(StanzaParseResult.Refused.class, read(text, Namespaces.CLIENT))
                 .reply());
     }
 
     @Test
-    void tellsWhatEndsTheStream() {
-        assertInstanceOf(Reading.BadSender.class, read("<message from='@'/>", Namespaces.CLIENT));
-        assertInstanceOf(Reading.Unknown.class, read("<note/>", Namespaces.CLIENT));
-        assertInstanceOf(Reading.Unknown.class, read("<message xmlns='other'/>", Namespaces.CLIENT));
+    void reportsStreamErrors() {
+        assertInstanceOf(StanzaParseResult.BadSender.class, read("<message from='@'/>", Namespaces.CLIENT));
+        assertInstanceOf(StanzaParseResult.Unknown.class, read("<note/>", Namespaces.CLIENT));
+        assertInstanceOf(StanzaParseResult.Unknown.class, read("<message xmlns='other'/>", Namespaces.CLIENT));
     }
 
     @Test
@@ -193,14 +194,14 @@ final class StanzaTest {
 
     @Test
     void theLanguageOfTheStreamIsThatOfItsStanzas() {
-        Reading reading = StanzaReader.ofClient("fr").read(child("<message/>", Namespaces.CLIENT));
+        StanzaParseResult reading = StanzaReader.ofClient("fr").read(child("<message/>", Namespaces.CLIENT));
         assertEquals(
                 "<message xml:lang='fr'/>",
-                written(assertInstanceOf(Reading.Valid.class, reading).stanza()));
+                written(assertInstanceOf(StanzaParseResult.Valid.class, reading).stanza()));
     }
 
     @Test
-    void anErrorSaysWhatAndWhy() {
+    void anErrorHasConditionAndText() {
         Stanza stanza = valid("<iq from='a@b/c' to='d' id='7' type='set'><x/></iq>", Namespaces.CLIENT);
         StanzaError error = StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE, "nobody is there");
         assertEquals(
@@ -211,10 +212,11 @@ final class StanzaTest {
     }
 
     private static Stanza valid(String text, String namespace) {
-        return assertInstanceOf(Reading.Valid.class, read(text, namespace)).stanza();
+        return assertInstanceOf(StanzaParseResult.Valid.class, read(text, namespace))
+                .stanza();
     }
 
-    private static Reading read(String text, String namespace) {
+    private static StanzaParseResult read(String text, String namespace) {
         StanzaReader reader =
                 namespace.equals(Namespaces.CLIENT) ? StanzaReader.ofClient(null) : StanzaReader.ofComponent(null);
         return reader.read(child(text, namespace));
@@ -235,7 +237,7 @@ final class StanzaTest {
 
     private static String alone(Stanza stanza) {
         ByteBuf out = Unpooled.buffer();
-        stanza.encodeAlone(out);
+        stanza.encodeStandalone(out);
         return out.toString(StandardCharsets.UTF_8);
     }
 

@@ -86,8 +86,8 @@ final class WireBenchmark {
         if (work == Work.TOKENIZE) {
             return;
         }
-        Reading reading = reader.read(child);
-        if (work == Work.READ_STAMP_ENCODE && reading instanceof Reading.Valid valid) {
+        StanzaParseResult reading = reader.read(child);
+        if (work == Work.READ_STAMP_ENCODE && reading instanceof StanzaParseResult.Valid valid) {
             out.clear();
             valid.stanza().withFrom(SENDER).encode(out);
         }

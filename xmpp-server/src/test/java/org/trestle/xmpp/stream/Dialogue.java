@@ -23,7 +23,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslStep;
-import org.trestle.turn.policy.Network;
+import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 
@@ -69,7 +69,7 @@ final class Dialogue {
 
     private boolean component;
     private boolean tlsRequired = true;
-    private List<Network> networks = List.of();
+    private List<IpNetwork> networks = List.of();
     private InetSocketAddress peer = new InetSocketAddress("127.0.0.1", 40000);
     private boolean login;
     private @Nullable WebClient web;
@@ -107,7 +107,7 @@ final class Dialogue {
             case "login" -> login = true;
             case "websocket" -> web = new WebClient(peer, words[1].equals("https"), "example.com:8443");
             case "peer" -> peer = new InetSocketAddress(words[1], 40000);
-            case "networks" -> networks = List.of(Network.of(words[1]));
+            case "networks" -> networks = List.of(IpNetwork.of(words[1]));
             case "refuse" -> host.accepting = false;
             case "elsewhere" -> host.elsewhere = words[1];
             case "early" -> host.early = true;
@@ -170,8 +170,8 @@ final class Dialogue {
             case "paused" -> assertTrue(!channel.config().isAutoRead(), "the server goes on reading");
             default -> {
                 if (what.startsWith("told")) {
-                    assertEquals(what, ("told " + String.join("; ", host.told)).trim());
-                    host.told.clear();
+                    assertEquals(what, ("told " + String.join("; ", host.received)).trim());
+                    host.received.clear();
                 } else {
                     assertEquals(what.replace("seen ", ""), String.join(", ", host.events));
                 }
@@ -201,9 +201,9 @@ final class Dialogue {
         return Objects.requireNonNull(host.stream);
     }
 
-    private CarriedStream carried() {
-        WebSocketStream framed = channel.pipeline().get(WebSocketStream.class);
-        return framed != null ? framed.stream() : channel.pipeline().get(StreamHandler.class).stream();
+    private StreamCore carried() {
+        WebSocketTransport framed = channel.pipeline().get(WebSocketTransport.class);
+        return framed != null ? framed.stream() : channel.pipeline().get(TcpTransport.class).stream();
     }
 
     private void send(String text) {

@@ -25,7 +25,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
     final List<String> events = new ArrayList<>();
 
     /** The reported login events, in order. */
-    final List<String> told = new ArrayList<>();
+    final List<String> received = new ArrayList<>();
 
     /** Completes when a session is notified that its stream has ended. */
     final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -57,16 +57,16 @@ public final class FakeHost implements StreamHost, ComponentHost {
     }
 
     @Override
-    public LoginWatch logins() {
-        return new LoginWatch() {
+    public LoginListener logins() {
+        return new LoginListener() {
             @Override
             public void refused(InetSocketAddress peer, @Nullable String who, String cause, String words) {
-                told.add((who == null ? "" : who + " ") + cause + ": " + words);
+                received.add((who == null ? "" : who + " ") + cause + ": " + words);
             }
 
             @Override
             public void admitted(InetSocketAddress peer, String who, boolean secured) {
-                told.add(who + " is here" + (secured ? "" : " without TLS"));
+                received.add(who + " is here" + (secured ? "" : " without TLS"));
             }
         };
     }
@@ -77,7 +77,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
     }
 
     @Override
-    public @Nullable String elsewhere() {
+    public @Nullable String redirectHost() {
         return elsewhere;
     }
 
@@ -136,12 +136,12 @@ public final class FakeHost implements StreamHost, ComponentHost {
     }
 
     @Override
-    public CompletionStage<ComponentVerdict> handshake(
+    public CompletionStage<ComponentHandshakeResult> handshake(
             XmppStream stream, String domain, String streamId, String digest) {
         this.stream = stream;
-        ComponentVerdict verdict = digest.equals("right")
-                ? new ComponentVerdict.Accepted(new Echo(stream, Jid.of(domain)))
-                : new ComponentVerdict.Refused(
+        ComponentHandshakeResult verdict = digest.equals("right")
+                ? new ComponentHandshakeResult.Accepted(new Echo(stream, Jid.of(domain)))
+                : new ComponentHandshakeResult.Refused(
                         StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "the secret is not the one of " + domain));
         return CompletableFuture.completedStage(verdict);
     }

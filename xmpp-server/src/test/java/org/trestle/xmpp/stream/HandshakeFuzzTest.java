@@ -16,9 +16,9 @@ final class HandshakeFuzzTest {
         peer.send(input);
         peer.send("</stream:stream>".getBytes(StandardCharsets.UTF_8));
         boolean knowsIt = new String(input, StandardCharsets.UTF_8).contains("right");
-        assertFalse(!knowsIt && peer.back().contains("<handshake/>"), "accepted");
+        assertFalse(!knowsIt && peer.received().contains("<handshake/>"), "accepted");
         assertFalse(!knowsIt && peer.events().toString().contains("stanza"), "a stanza came through");
-        assertEquals(0, peer.mistakes());
+        assertEquals(0, peer.internalErrors());
         peer.leave();
     }
 }

@@ -34,11 +34,11 @@ final class HostilePeer {
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
     private final StreamCounters counters;
-    private final StringBuilder back = new StringBuilder();
+    private final StringBuilder received = new StringBuilder();
     private final Pipe channel = new Pipe();
-    private final StreamHandler handler;
+    private final TcpTransport handler;
     private final FakeHost host = new FakeHost();
-    private long most;
+    private long peakBytes;
 
     HostilePeer(Kind kind) {
         StreamLimits limits = StreamLimits.DEFAULT;
@@ -54,13 +54,13 @@ final class HostilePeer {
                     throw new IllegalStateException("no TLS here");
                 },
                 connections);
-        counters = initializer.entrance.counters();
+        counters = initializer.endpoint.counters();
         channel.pipeline().addLast(initializer);
         begin(kind);
-        handler = channel.pipeline().get(StreamHandler.class);
-        back();
-        back.setLength(0);
-        most = 0;
+        handler = channel.pipeline().get(TcpTransport.class);
+        received();
+        received.setLength(0);
+        peakBytes = 0;
     }
 
     private void begin(Kind kind) {
@@ -84,7 +84,7 @@ final class HostilePeer {
     void send(String text) {
         for (int at = 0; at < text.length() && channel.isOpen(); at += READ) {
             write(text.substring(at, Math.min(text.length(), at + READ)));
-            most = Math.max(most, kept());
+            peakBytes = Math.max(peakBytes, retainedBytes());
         }
     }
 
@@ -110,13 +110,13 @@ final class HostilePeer {
     }
 
     /** Returns all output since the hostile input began. */
-    String back() {
+    String received() {
         channel.runPendingTasks();
         for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
-            back.append(out.toString(StandardCharsets.UTF_8));
+            received.append(out.toString(StandardCharsets.UTF_8));
             out.release();
         }
-        return back.toString();
+        return received.toString();
     }
 
     /** Returns the events that the host's sessions have recorded. */
@@ -125,18 +125,18 @@ final class HostilePeer {
     }
 
     /** Returns the memory that the tokenizer and the buffers retain, excluding output. */
-    long kept() {
-        back();
-        return Footprint.of(handler)
+    long retainedBytes() {
+        received();
+        return TokenizerFootprint.of(handler)
                 + allocator.metric().usedHeapMemory()
                 + allocator.metric().usedDirectMemory();
     }
 
-    long most() {
-        return most;
+    long peakBytes() {
+        return peakBytes;
     }
 
-    long mistakes() {
+    long internalErrors() {
         return counters.total(StreamCounters.Event.INTERNAL_ERROR);
     }
 
@@ -144,7 +144,7 @@ final class HostilePeer {
     void leave() {
         channel.close();
         channel.runPendingTasks();
-        back();
+        received();
         channel.releaseInbound();
         long left = allocator.metric().usedHeapMemory() + allocator.metric().usedDirectMemory();
         if (left != 0) {

@@ -51,7 +51,7 @@ final class HostileStreamsTest {
     }
 
     @Test
-    void slowLorisThatDoesNotHearTheEnd() {
+    void slowLorisThatIgnoresTheClose() {
         peer.send("</never>");
         for (long second = 1; second < StreamLimits.DEFAULT.closing().toSeconds(); second++) {
             peer.send("<");
@@ -60,14 +60,14 @@ final class HostileStreamsTest {
         }
         peer.pass(1);
         assertFalse(peer.isOpen());
-        assertTrue(peer.kept() <= 4096, "kept: " + peer.kept());
+        assertTrue(peer.retainedBytes() <= 4096, "kept: " + peer.retainedBytes());
     }
 
     @Test
     void slowLorisInsideOneStanza() {
         begin(Kind.CLIENT);
         peer.send("<message><body>");
-        for (int i = 0; peer.back().isEmpty(); i++) {
+        for (int i = 0; peer.received().isEmpty(); i++) {
             assertTrue(i < KNOWN.maxBytes(), "no end");
             peer.send("xxxxxxxxxxxxxxxx");
         }
@@ -113,11 +113,11 @@ final class HostileStreamsTest {
         begin(Kind.CLIENT);
         peer.send(" ".repeat(4 * KNOWN.maxBytes()));
         assertTrue(peer.isOpen());
-        assertTrue(peer.most() <= TABLES, "kept: " + peer.most());
+        assertTrue(peer.peakBytes() <= TABLES, "kept: " + peer.peakBytes());
     }
 
     @Test
-    void bytesBehindTheEndAreNotKept() {
+    void bytesAfterTheEndAreDiscarded() {
         begin(Kind.CLIENT);
         peer.send("<a></b>" + "<x>".repeat(KNOWN.maxBytes()));
         assertEnds("not-well-formed", TABLES);
@@ -138,13 +138,13 @@ final class HostileStreamsTest {
     }
 
     @Test
-    void wideStanzaIsTakenAndForgotten() {
+    void wideStanzaIsAcceptedAndReleased() {
         begin(Kind.CLIENT);
         peer.send("<message to='example.com'>" + "<a/>".repeat(60_000) + "</message>");
         assertTrue(peer.isOpen());
         // The position of each child is retained until the stanza is complete.
-        assertTrue(peer.most() <= 4 * KNOWN.maxBytes() + TABLES, "kept: " + peer.most());
-        assertTrue(peer.kept() <= TABLES, "still kept: " + peer.kept());
+        assertTrue(peer.peakBytes() <= 4 * KNOWN.maxBytes() + TABLES, "kept: " + peer.peakBytes());
+        assertTrue(peer.retainedBytes() <= TABLES, "still kept: " + peer.retainedBytes());
     }
 
     @Test
@@ -236,9 +236,9 @@ final class HostileStreamsTest {
     @Test
     void namespaceBombOfManySmallOnes() {
         begin(Kind.CLIENT);
-        int most = KNOWN.maxAttributes();
-        peer.send("<message" + many(most, i -> " xmlns:p" + i + "='" + "u".repeat(200) + "'") + ">"
-                + many(most, i -> "<p" + i + ":a/>") + "<a/>".repeat(50_000) + "</message>");
+        int max = KNOWN.maxAttributes();
+        peer.send("<message" + many(max, i -> " xmlns:p" + i + "='" + "u".repeat(200) + "'") + ">"
+                + many(max, i -> "<p" + i + ":a/>") + "<a/>".repeat(50_000) + "</message>");
         assertPolicy(KNOWN, "after its inherited prefixes are redeclared");
     }
 
@@ -246,20 +246,20 @@ final class HostileStreamsTest {
         return IntStream.range(0, count).mapToObj(each).collect(Collectors.joining());
     }
 
-    private void assertPolicy(XmlLimits limits, String words) {
-        String said = peer.back();
+    private void assertPolicy(XmlLimits limits, String expectedText) {
+        String response = peer.received();
         assertEnds(POLICY, 3 * limits.maxBytes() + TABLES);
-        assertTrue(said.contains(words), said);
+        assertTrue(response.contains(expectedText), response);
     }
 
     /** Asserts that the stream ended with this error, retains nothing now, and never exceeded the given memory. */
-    private void assertEnds(String condition, int most) {
-        String said = peer.back();
-        assertTrue(said.contains("<stream:error><" + condition + " "), "said: " + said);
-        assertTrue(said.endsWith("</stream:stream>"), said);
-        assertTrue(peer.most() <= most, "kept: " + peer.most() + " instead of " + most);
+    private void assertEnds(String condition, int max) {
+        String response = peer.received();
+        assertTrue(response.contains("<stream:error><" + condition + " "), "said: " + response);
+        assertTrue(response.endsWith("</stream:stream>"), response);
+        assertTrue(peer.peakBytes() <= max, "kept: " + peer.peakBytes() + " instead of " + max);
         peer.pass(StreamLimits.DEFAULT.closing().toSeconds());
         assertFalse(peer.isOpen());
-        assertEquals(0, peer.mistakes());
+        assertEquals(0, peer.internalErrors());
     }
 }

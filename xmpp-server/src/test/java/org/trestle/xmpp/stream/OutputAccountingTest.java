@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Output to a real socket whose peer does not read. */
-final class OutputAccountingTest implements BufferWatch {
+final class OutputAccountingTest implements BufferListener {
     private static final String LARGE = "x".repeat(1 << 20);
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -33,7 +33,7 @@ final class OutputAccountingTest implements BufferWatch {
     private volatile long reported;
     private Channel channel;
     private Socket peer;
-    private Output output;
+    private OutputBatcher output;
 
     @BeforeEach
     void connect() throws Exception {
@@ -52,7 +52,7 @@ final class OutputAccountingTest implements BufferWatch {
             peer.setSoTimeout(60_000);
         }
         ChannelHandlerContext context = channel.pipeline().firstContext();
-        output = new Output(() -> context, false);
+        output = new OutputBatcher(() -> context, false);
         turn(() -> output.watchBuffers(this));
         turn(() -> output.xml(LARGE));
     }
@@ -60,7 +60,7 @@ final class OutputAccountingTest implements BufferWatch {
     @AfterEach
     void close() throws Exception {
         peer.close();
-        turn(output::over);
+        turn(output::release);
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
     }
 

@@ -107,7 +107,7 @@ final class PortTest {
             client.login("juliet", "balcony");
             client.send("<message><body>hi</body></message>").until("</message>");
         }
-        try (WireClient client = again()) {
+        try (WireClient client = connect()) {
             assertEquals("TLSv1.2", client.startTlsOf(List.of("TLSv1.2")));
             assertEquals("", client.applicationProtocol());
             client.login("juliet", "balcony");
@@ -116,7 +116,7 @@ final class PortTest {
 
     /** RFC 6120 5.4.3.3: plaintext that follows {@code <proceed/>} is not part of the encrypted stream. */
     @Test
-    void plainTextBehindStarttlsIsNotTakenForTls() throws Exception {
+    void rejectsPlaintextAfterStarttls() throws Exception {
         try (WireClient client = client(ClientSettings.DEFAULT)) {
             client.send(WireClient.OPEN).until("</stream:features>");
             client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>").until("<proceed");
@@ -142,7 +142,7 @@ final class PortTest {
         assumeTrue(NetworkInterface.getByInetAddress(loopback) != null, "this machine has no IPv6");
         clients = await(ClientListener.open(
                 GROUP, new InetSocketAddress(loopback, 0), ClientSettings.DEFAULT, this::tls, host));
-        try (WireClient client = again()) {
+        try (WireClient client = connect()) {
             client.startTls();
             client.login("juliet", "balcony");
             assertEquals(loopback, Objects.requireNonNull(host.stream).peer().getAddress());
@@ -152,11 +152,11 @@ final class PortTest {
 
     /** With two event loops, several clients cover both a move to another loop and a move to the same loop. */
     @Test
-    void aStreamGoesOnOnAnotherLoop() throws Exception {
+    void aStreamContinuesOnAnotherLoop() throws Exception {
         host.moveTo = GROUP.next();
         client(ClientSettings.DEFAULT).close();
         for (int i = 0; i < 4; i++) {
-            try (WireClient client = again()) {
+            try (WireClient client = connect()) {
                 client.startTls();
                 client.authenticate("juliet");
                 client.send("<resume xmlns='urn:xmpp:sm:3' previd='alive' h='0'/>"
@@ -208,7 +208,7 @@ final class PortTest {
     }
 
     @Test
-    void oldVersionsOfTlsAreNotSpoken() {
+    void oldTlsVersionsAreDisabled() {
         // This JDK's client does not support them either, so the test inspects the engine.
         assertEquals(
                 List.of("TLSv1.3", "TLSv1.2"),
@@ -222,56 +222,56 @@ final class PortTest {
             assertEquals(FIRST.certificate(), client.serverCertificate());
         }
         certificate.set(SECOND);
-        try (WireClient client = again()) {
+        try (WireClient client = connect()) {
             client.startTls();
             assertEquals(SECOND.certificate(), client.serverCertificate());
         }
     }
 
     @Test
-    void aTlsHandshakeHasItsTime() throws Exception {
+    void aTlsHandshakeTimesOut() throws Exception {
         StreamLimits limits = limits(10, 10, Duration.ofMillis(200), Duration.ofSeconds(30));
         try (WireClient client = client(new ClientSettings(true, 3, limits))) {
             client.send("\u0016\u0003\u0001");
             client.rest();
-            assertEquals(1, clients().entrance().counters().total(Event.TLS_FAILED));
+            assertEquals(1, clients().endpoint().counters().total(Event.TLS_FAILED));
         }
     }
 
     @Test
-    void aClientHasItsTimeBehindTlsToo() throws Exception {
+    void authenticationTimesOutAfterTls() throws Exception {
         StreamLimits limits = limits(10, 10, Duration.ofSeconds(30), Duration.ofSeconds(5));
         try (WireClient client = client(new ClientSettings(true, 3, limits))) {
             client.startTls();
             client.until("<connection-timeout");
-            assertEquals(1, clients().entrance().counters().total(Event.TIMED_OUT));
+            assertEquals(1, clients().endpoint().counters().total(Event.TIMED_OUT));
         }
     }
 
     @Test
-    void oneAddressHasOnlySoManyUnauthenticatedConnections() throws Exception {
+    void limitsUnauthenticatedConnectionsPerAddress() throws Exception {
         HandshakeGate stoppedClock = new HandshakeGate(
                 new HandshakeLimits(10, 10, 10, 10), address -> false, () -> 0, new SimpleMeterRegistry());
         ClientSettings settings = new ClientSettings(
                 false, 3, limits(10, 2, Duration.ofSeconds(10), Duration.ofSeconds(30)), stoppedClock);
         try (WireClient one = client(settings)) {
             one.send(WireClient.OPEN).until("</stream:features>");
-            try (WireClient idle = again()) {
+            try (WireClient idle = connect()) {
                 awaitArrivals(2);
-                try (WireClient three = again()) {
+                try (WireClient three = connect()) {
                     three.send(WireClient.OPEN).until("</stream:features>");
                     assertEquals("", idle.rest(), "the idle connection has made room");
-                    try (WireClient four = again()) {
+                    try (WireClient four = connect()) {
                         assertTrue(four.rest().contains("<resource-constraint"), "handshakes in progress are kept");
                     }
-                    assertEquals(1, clients().entrance().arrivals().total(Admission.Event.DISPLACED));
+                    assertEquals(1, clients().endpoint().arrivals().total(Admission.Event.DISPLACED));
                 }
             }
         }
     }
 
     private void awaitArrivals(int count) throws Exception {
-        while (clients().entrance().arrivals().total(Admission.Event.CONNECTED) < count) {
+        while (clients().endpoint().arrivals().total(Admission.Event.CONNECTED) < count) {
             GROUP.submit(() -> {}).get();
         }
     }
@@ -286,7 +286,7 @@ final class PortTest {
             assertTrue(alert.getMessage().contains("internal_error"), alert.getMessage());
         }
         busy.emptyQueue();
-        try (WireClient queued = again()) {
+        try (WireClient queued = connect()) {
             FutureTask<String> tls = new FutureTask<>(() -> queued.startTls("xmpp-client"));
             new Thread(tls, "queued client").start();
             busy.admitWhenQueued();
@@ -296,21 +296,21 @@ final class PortTest {
     }
 
     @Test
-    void thePortHasOnlySoManyConnections() throws Exception {
+    void limitsConnectionsPerPort() throws Exception {
         ClientSettings settings =
                 new ClientSettings(false, 3, limits(1, 10, Duration.ofSeconds(10), Duration.ofSeconds(30)));
         try (WireClient one = client(settings)) {
             one.login("juliet", "balcony");
-            try (WireClient two = again()) {
+            try (WireClient two = connect()) {
                 assertTrue(two.rest().contains("<resource-constraint"));
             }
-            assertEquals(1, clients().entrance().arrivals().total(Admission.Event.REFUSED_FULL));
-            assertEquals(1, clients().entrance().connections());
+            assertEquals(1, clients().endpoint().arrivals().total(Admission.Event.REFUSED_FULL));
+            assertEquals(1, clients().endpoint().connections());
         }
     }
 
     @Test
-    void aClientThatDoesNotReadIsSlowThenGivenUp() throws Exception {
+    void disconnectsAClientThatDoesNotRead() throws Exception {
         ClientSettings settings = new ClientSettings(false, 3, StreamLimits.DEFAULT);
         try (WireClient client = client(settings)) {
             client.login("juliet", "balcony");
@@ -328,13 +328,13 @@ final class PortTest {
                     sent++;
                 }
                 slowAfter.complete(sent);
-                while (clients().entrance().counters().total(Event.SLOW_PEER_DROPPED) == 0) {
+                while (clients().endpoint().counters().total(Event.SLOW_PEER_DROPPED) == 0) {
                     stream.send(large);
                 }
             });
             assertTrue(slowAfter.get(90, TimeUnit.SECONDS) < 10);
             await(clients().close(GOODBYE));
-            assertEquals(1, clients().entrance().counters().total(Event.SLOW_PEER_DROPPED));
+            assertEquals(1, clients().endpoint().counters().total(Event.SLOW_PEER_DROPPED));
             host.closed.get(90, TimeUnit.SECONDS);
             assertEquals(List.of("closed"), host.events);
         }
@@ -364,7 +364,7 @@ final class PortTest {
     }
 
     @Test
-    void closingThePortSaysGoodbyeToAll() throws Exception {
+    void closingThePortClosesAllStreams() throws Exception {
         try (WireClient client = client(new ClientSettings(false, 3, StreamLimits.DEFAULT))) {
             client.login("juliet", "balcony");
             CompletionStage<Void> closed = clients().close(GOODBYE);
@@ -372,8 +372,8 @@ final class PortTest {
             assertTrue(last.contains("<system-shutdown") && last.endsWith("</stream:error></stream:stream>"), last);
             client.close();
             await(closed);
-            assertEquals(0, clients().entrance().connections());
-            assertThrows(IOException.class, this::again);
+            assertEquals(0, clients().endpoint().connections());
+            assertThrows(IOException.class, this::connect);
         }
     }
 
@@ -409,7 +409,7 @@ final class PortTest {
         try (WireClient client = client(ClientSettings.DEFAULT)) {
             first = client.send(WireClient.OPEN).until("xml:lang");
         }
-        try (WireClient client = again()) {
+        try (WireClient client = connect()) {
             assertNotEquals(first, client.send(WireClient.OPEN).until("xml:lang"));
         }
     }
@@ -431,10 +431,10 @@ final class PortTest {
     private WireClient client(ClientSettings settings) throws IOException {
         clients = await(ClientListener.open(
                 GROUP, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), settings, this::tls, host));
-        return again();
+        return connect();
     }
 
-    private WireClient again() throws IOException {
+    private WireClient connect() throws IOException {
         return new WireClient(clients().address());
     }
 

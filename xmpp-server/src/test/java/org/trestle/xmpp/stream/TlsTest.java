@@ -80,7 +80,7 @@ final class TlsTest {
     }
 
     @Test
-    void theJdkIsTakenWhereItBindsStronger() throws Exception {
+    void prefersTheJdkWhenItExportsKeys() throws Exception {
         assertEquals(SslProvider.JDK, Provider.JDK.chosen());
         boolean boring = OpenSsl.isAvailable() && Runtime.version().feature() < 25;
         assertEquals(boring ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK, Provider.AUTO.chosen());
@@ -92,7 +92,7 @@ final class TlsTest {
     /** A session that awaits resumption still needs to know whether its connection used TLS. */
     @ParameterizedTest
     @MethodSource("providers")
-    void aConnectionThatIsGoneWasSecured(Provider provider) throws Exception {
+    void aClosedConnectionStillReportsTls(Provider provider) throws Exception {
         try (WireClient client = client(provider, List.of())) {
             client.startTls();
             client.login("juliet", "balcony");
@@ -119,7 +119,7 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void theKeysOfTheConnectionBindWhereThePlatformGivesThemOut(Provider provider) throws Exception {
+    void offersTlsExporterWhereSupported(Provider provider) throws Exception {
         boolean known = Runtime.version().feature() >= 25; // The client always uses the JDK.
         boolean exported = provider == Provider.OPENSSL || known;
         try (WireClient client = client(provider, List.of())) {
@@ -134,7 +134,7 @@ final class TlsTest {
                 assertArrayEquals(TlsExporter.data(client.session()), ours);
             }
         }
-        try (WireClient client = again()) {
+        try (WireClient client = connect()) {
             client.startTlsOf(List.of("TLSv1.2"));
             client.login("juliet", "balcony");
             assertEquals(List.of("tls-server-end-point"), channel().bindings().types());
@@ -143,7 +143,7 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void aClientsCertificateIsWantedAndNotNeeded(Provider provider) throws Exception {
+    void aClientCertificateIsOptional(Provider provider) throws Exception {
         try (WireClient client = client(provider, List.of(CLIENT.certificate()))) {
             client.startTls();
             client.login("juliet", "balcony");
@@ -151,7 +151,7 @@ final class TlsTest {
         }
         for (TestCertificate shown : List.of(CLIENT, STRANGER)) {
             for (String version : List.of("TLSv1.3", "TLSv1.2")) {
-                try (WireClient client = again().with(shown)) {
+                try (WireClient client = connect().with(shown)) {
                     client.startTlsOf(List.of(version));
                     client.login("juliet", "balcony");
                     assertEquals(List.of(shown.certificate()), channel().certificates());
@@ -173,16 +173,17 @@ final class TlsTest {
     @ParameterizedTest
     @MethodSource("providers")
     void theDomainOfTheHandshakeIsTheOneOfTheStream(Provider provider) throws Exception {
-        try (WireClient client = client(provider, List.of()).asking("xn--bcher-kva.example")) {
+        try (WireClient client = client(provider, List.of()).withServerName("xn--bcher-kva.example")) {
             client.startTls();
             assertTrue(client.send(WireClient.OPEN).until("</stream:stream>").contains("<host-unknown"));
         }
-        try (WireClient client = again().asking("xn--bcher-kva.example")) {
+        try (WireClient client = connect().withServerName("xn--bcher-kva.example")) {
             client.startTls();
             client.send(WireClient.OPEN.replace("example.com", "bücher.example"))
                     .until("</stream:features>");
         }
-        try (WireClient client = again().asking("node1.example.net")) { // This is a host name, not a served domain.
+        try (WireClient client =
+                connect().withServerName("node1.example.net")) { // This is a host name, not a served domain.
             client.startTls();
             client.login("juliet", "balcony");
         }
@@ -192,7 +193,7 @@ final class TlsTest {
     @MethodSource("providers")
     void withoutANameInTheHandshakeTheHeaderBeforeItCounts(Provider provider) throws Exception {
         for (String second : List.of("bücher.example", "example.com")) {
-            try (WireClient client = client(provider, List.of()).asking("localhost")) {
+            try (WireClient client = client(provider, List.of()).withServerName("localhost")) {
                 client.send(WireClient.OPEN.replace("example.com", "bücher.example"))
                         .until("</stream:features>");
                 client.send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>")
@@ -205,7 +206,7 @@ final class TlsTest {
                 assertEquals(second.equals("example.com"), answer.contains("<host-unknown"));
             }
         }
-        try (WireClient client = again().asking("localhost")) {
+        try (WireClient client = connect().withServerName("localhost")) {
             client.startTls();
             assertNull(asked);
             client.login("juliet", "balcony");
@@ -214,7 +215,7 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void muchTextGoesBothWays(Provider provider) throws Exception {
+    void transfersLargeStanzasInBothDirections(Provider provider) throws Exception {
         String body = "b".repeat(100_000);
         try (WireClient client = client(provider, List.of())) {
             client.startTls();
@@ -225,10 +226,10 @@ final class TlsTest {
     }
 
     /** Records the requested domain. */
-    private final class Noticing extends X509ExtendedKeyManager {
+    private final class RecordingKeyManager extends X509ExtendedKeyManager {
         private final X509ExtendedKeyManager keys;
 
-        private Noticing(X509ExtendedKeyManager keys) {
+        private RecordingKeyManager(X509ExtendedKeyManager keys) {
             this.keys = keys;
         }
 
@@ -279,7 +280,7 @@ final class TlsTest {
 
     private WireClient client(Provider provider, List<X509Certificate> authorities) throws IOException {
         if (clients == null) {
-            tls = XmppTls.forClients(new Noticing(SERVER.keys()), authorities, provider);
+            tls = XmppTls.forClients(new RecordingKeyManager(SERVER.keys()), authorities, provider);
             clients = await(ClientListener.open(
                     GROUP,
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
@@ -287,10 +288,10 @@ final class TlsTest {
                     () -> Objects.requireNonNull(tls),
                     host));
         }
-        return again();
+        return connect();
     }
 
-    private WireClient again() throws IOException {
+    private WireClient connect() throws IOException {
         return new WireClient(Objects.requireNonNull(clients).address());
     }
 

@@ -37,12 +37,12 @@ public final class WireClient implements AutoCloseable {
 
     /** Presents this certificate on request, regardless of the CAs that the server names. */
     public WireClient with(TestCertificate certificate) {
-        keys = new KeyManager[] {new Shows(certificate)};
+        keys = new KeyManager[] {new FixedKeyManager(certificate)};
         return this;
     }
 
     /** Sets the SNI name. */
-    public WireClient asking(String serverName) {
+    public WireClient withServerName(String serverName) {
         this.serverName = serverName;
         return this;
     }
@@ -59,10 +59,10 @@ public final class WireClient implements AutoCloseable {
     }
 
     /** Reads up to and including this text. */
-    public String until(String words) throws IOException {
+    public String until(String expected) throws IOException {
         StringBuilder text = new StringBuilder();
         InputStream in = socket.getInputStream();
-        while (text.indexOf(words, text.length() - words.length()) < 0) {
+        while (text.indexOf(expected, text.length() - expected.length()) < 0) {
             int next = in.read();
             if (next < 0) {
                 throw new IOException("the server has closed the connection after: " + text);
@@ -139,10 +139,10 @@ public final class WireClient implements AutoCloseable {
         }
     }
 
-    private static final class Shows extends X509ExtendedKeyManager {
+    private static final class FixedKeyManager extends X509ExtendedKeyManager {
         private final TestCertificate own;
 
-        private Shows(TestCertificate own) {
+        private FixedKeyManager(TestCertificate own) {
             this.own = own;
         }
 

@@ -147,7 +147,7 @@ final class TokenizerTest {
                 "<a></b>, NOT_WELL_FORMED",
                 "<a></a b='1'>, NOT_WELL_FORMED",
             })
-    void refusesWhatItMust(String text, Token.Rule rule) {
+    void reportsEachViolation(String text, Token.Rule rule) {
         assertEquals(rule, violation(text.getBytes(StandardCharsets.UTF_8)));
     }
 
@@ -168,7 +168,7 @@ final class TokenizerTest {
     }
 
     @Test
-    void keepsItsLimits() {
+    void enforcesItsLimits() {
         assertLimit("<a><b>" + "x".repeat(3000), "2048 bytes in one first-level element");
         assertLimit("<a b='" + "x".repeat(3000), "2048 bytes in one stream header");
         assertLimit("<a><b>" + "<c>".repeat(7), "nested more than 6 levels deep");
@@ -226,7 +226,7 @@ final class TokenizerTest {
     }
 
     @Test
-    void startsAnewWithWhatHasComeAlready() {
+    void restartKeepsBufferedInput() {
         Tokenizer tokenizer = new Tokenizer(LIMITS);
         tokenizer.append((HEADER + "<auth/>" + HEADER + "<iq/>").getBytes(StandardCharsets.UTF_8));
         assertInstanceOf(Token.Header.class, tokenizer.next());
@@ -314,10 +314,10 @@ final class TokenizerTest {
     }
 
     static List<String> described(List<byte[]> pieces, XmlLimits limits) {
-        List<String> said = new ArrayList<>();
+        List<String> output = new ArrayList<>();
         for (Token token : tokens(pieces, limits)) {
-            said.add(token instanceof Token.Child child ? child.tag() + content(child) : token.toString());
+            output.add(token instanceof Token.Child child ? child.tag() + content(child) : token.toString());
         }
-        return said;
+        return output;
     }
 }

@@ -10,7 +10,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
-import org.trestle.deploy.bench.Cost;
+import org.trestle.deploy.bench.ResourceUsage;
 
 /** The entry point of {@code deploy/bench day}. */
 public final class DayBench {
@@ -71,9 +71,9 @@ public final class DayBench {
         }
     }
 
-    private static Day measured(Path distribution, Path scratch, Options options) throws IOException {
+    private static MemoryReport measured(Path distribution, Path scratch, Options options) throws IOException {
         Map<String, String> clock = FastClock.environment(options.faster);
-        try (QuietCluster cluster = QuietCluster.form(distribution, scratch)) {
+        try (IdleCluster cluster = IdleCluster.form(distribution, scratch)) {
             cluster.restartAll(clock);
             List<Long> processes = cluster.ids();
             long term = cluster.term();
@@ -81,16 +81,16 @@ public final class DayBench {
             long elections = cluster.term() - term;
             cluster.stop();
             FastClock.tidy(processes);
-            return new Day(options.faster, cluster.lived(), elections, memory);
+            return new MemoryReport(options.faster, cluster.uptime(), elections, memory);
         }
     }
 
-    private static List<List<Long>> watched(QuietCluster cluster, Options options) throws IOException {
+    private static List<List<Long>> watched(IdleCluster cluster, Options options) throws IOException {
         List<List<Long>> memory = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         for (int minute = 1; minute <= options.hours * MINUTES; minute++) {
             IdleBench.pause(Duration.ofMinutes(1).dividedBy(options.faster));
             List<Long> now = cluster.costs().stream()
-                    .map(Cost::memoryBytes)
+                    .map(ResourceUsage::memoryBytes)
                     .map(bytes -> bytes >> 20)
                     .toList();
             for (int node = 0; node < now.size(); node++) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.concurrent.locks.LockSupport;
-import org.trestle.deploy.bench.Cost;
+import org.trestle.deploy.bench.ResourceUsage;
 
 /** The entry point of {@code deploy/bench idle}. */
 public final class IdleBench {
@@ -24,7 +24,7 @@ public final class IdleBench {
      * The delay between restarts. A new node is still JIT compiling, on cores that it would not share with the next
      * node in production.
      */
-    private static final int APART_SECONDS = 10;
+    private static final int RESTART_INTERVAL_SECONDS = 10;
 
     private static final int STARTS = 3;
 
@@ -76,18 +76,18 @@ public final class IdleBench {
     }
 
     private static String measured(Path distribution, Path scratch, Options options) throws IOException {
-        try (QuietCluster cluster = QuietCluster.form(distribution, scratch)) {
+        try (IdleCluster cluster = IdleCluster.form(distribution, scratch)) {
             pause(Duration.ofSeconds(options.warmUp));
-            List<Cost> before = cluster.costs();
+            List<ResourceUsage> before = cluster.costs();
             long begun = System.nanoTime();
             pause(Duration.ofSeconds(options.seconds));
             double micros = (System.nanoTime() - begun) / 1000.0;
-            List<Cost> after = cluster.costs();
+            List<ResourceUsage> after = cluster.costs();
             int leader = cluster.leader();
             List<String> rows = new ArrayList<>();
             for (int i = 0; i < after.size(); i++) {
                 double percent = 100 * (after.get(i).cpuMicros() - before.get(i).cpuMicros()) / micros;
-                double most = i == leader ? LEADER_PERCENT : OTHER_PERCENT;
+                double limit = i == leader ? LEADER_PERCENT : OTHER_PERCENT;
                 long memory = after.get(i).memoryBytes() / MIB;
                 List<Double> starts = starts(cluster, i);
                 double seconds = starts.get(STARTS / 2);
@@ -96,8 +96,8 @@ public final class IdleBench {
                         "| %s | **%.1f %%** | %.1f %%: %s | **%d MiB** | %d MiB: %s | **%.1f s** (%.1f to %.1f) | %.0f s: %s |%n",
                         i == leader ? "leader" : "follower",
                         percent,
-                        most,
-                        met(percent <= most),
+                        limit,
+                        met(percent <= limit),
                         memory,
                         MEMORY_MIB,
                         met(memory <= MEMORY_MIB),
@@ -124,17 +124,17 @@ public final class IdleBench {
                     options.warmUp,
                     options.seconds,
                     STARTS,
-                    APART_SECONDS,
+                    RESTART_INTERVAL_SECONDS,
                     Files.readString(Path.of("/proc/loadavg")).split(" ")[0],
                     String.join("", rows));
         }
     }
 
     /** Restarts a node several times and returns the startup times in seconds, in ascending order. */
-    private static List<Double> starts(QuietCluster cluster, int node) throws IOException {
+    private static List<Double> starts(IdleCluster cluster, int node) throws IOException {
         List<Double> starts = new ArrayList<>();
         for (int i = 0; i < STARTS; i++) {
-            pause(Duration.ofSeconds(APART_SECONDS));
+            pause(Duration.ofSeconds(RESTART_INTERVAL_SECONDS));
             starts.add(cluster.restart(node).toMillis() / 1000.0);
         }
         return starts.stream().sorted().toList();

@@ -10,18 +10,18 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.net.DatagramLoop;
+import org.trestle.turn.net.DatagramBatcher;
 import org.trestle.turn.net.UdpSocket;
 import org.trestle.turn.stun.AttributeType;
-import org.trestle.turn.stun.Framing;
-import org.trestle.turn.stun.Integrity;
 import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
 import org.trestle.turn.stun.PasswordAlgorithm;
 import org.trestle.turn.stun.StunClass;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 import org.trestle.turn.stun.TransportAddress;
+import org.trestle.turn.stun.TurnFraming;
 import org.trestle.turn.stun.XorAddress;
 
 /** One TURN client with its allocation and its peer. Used only on the load generator's event loop. */
@@ -32,11 +32,11 @@ final class RelayedClient {
 
     private final TurnLoad load;
     private final Links links;
-    private Link link;
+    private ClientLink link;
     private final UdpSocket peer;
     private final TransportAddress self;
     private final StunWriter writer = new StunWriter();
-    private final Integrity integrity = new Integrity();
+    private final MessageIntegrity integrity = new MessageIntegrity();
     private byte[] unanswered = new byte[0];
     private byte[] nonce = new byte[0];
     private byte[] realm = new byte[0];
@@ -48,28 +48,33 @@ final class RelayedClient {
     private long atPeer;
     private long atClient;
 
-    RelayedClient(TurnLoad load, DatagramLoop loop, Link.Kind kind, InetSocketAddress server, @Nullable SslContext tls)
+    RelayedClient(
+            TurnLoad load,
+            DatagramBatcher loop,
+            ClientLink.Kind kind,
+            InetSocketAddress server,
+            @Nullable SslContext tls)
             throws IOException {
         this.load = load;
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         UdpSocket.Options options = new UdpSocket.Options(false, false, load.runs(), false, 4 << 20);
         this.peer = UdpSocket.open(loop, any, options, (view, high, low, port) -> receivedByPeer(view));
         this.self = TransportAddress.of(peer.localAddress());
-        this.links = receiver -> kind == Link.Kind.UDP
+        this.links = receiver -> kind == ClientLink.Kind.UDP
                 ? udp(loop, any, options, TransportAddress.of(server), receiver)
                 : new StreamLink(load.executor(), server, tls, receiver);
         this.link = links.open(this::receivedByClient);
     }
 
-    private static Link udp(
-            DatagramLoop loop,
+    private static ClientLink udp(
+            DatagramBatcher loop,
             InetSocketAddress any,
             UdpSocket.Options options,
             TransportAddress to,
-            Link.Receiver receiver)
+            ClientLink.Receiver receiver)
             throws IOException {
         UdpSocket socket = UdpSocket.open(loop, any, options, (view, high, low, port) -> receiver.received(view));
-        return new Link() {
+        return new ClientLink() {
             @Override
             public void send(ByteBuf message) {
                 socket.send(message, to.high(), to.low(), to.port());
@@ -116,7 +121,7 @@ final class RelayedClient {
 
     /** Opens transports to the server. */
     private interface Links {
-        Link open(Link.Receiver receiver) throws IOException;
+        ClientLink open(ClientLink.Receiver receiver) throws IOException;
     }
 
     private void request(StunMethod method) {
@@ -130,7 +135,7 @@ final class RelayedClient {
             default -> writer.number(AttributeType.LIFETIME, 0);
         }
         if (nonce.length > 0) {
-            writer.text(AttributeType.USERNAME, TurnContender.USER)
+            writer.text(AttributeType.USERNAME, TurnBenchmarkServer.USER)
                     .value(AttributeType.REALM, realm)
                     .value(AttributeType.NONCE, nonce)
                     .integrity(integrity, key);
@@ -142,7 +147,7 @@ final class RelayedClient {
     }
 
     /** Retransmits the unanswered request, if there is one. */
-    void repeat() {
+    void retransmit() {
         if (unanswered.length > 0) {
             link.send(PooledByteBufAllocator.DEFAULT
                     .directBuffer(unanswered.length)
@@ -180,8 +185,8 @@ final class RelayedClient {
     }
 
     private static boolean isChannelData(ByteBuf message) {
-        return message.readableBytes() >= Framing.CHANNEL_HEADER
-                && Framing.isChannelData(message.getUnsignedByte(message.readerIndex()));
+        return message.readableBytes() >= TurnFraming.CHANNEL_HEADER
+                && TurnFraming.isChannelData(message.getUnsignedByte(message.readerIndex()));
     }
 
     private void refused(StunMessage stun) {
@@ -201,7 +206,7 @@ final class RelayedClient {
         nonce = givenNonce;
         realm = givenRealm;
         String name = new String(realm, StandardCharsets.UTF_8);
-        key = LongTermKey.of(PasswordAlgorithm.MD5, TurnContender.USER, name, TurnContender.PASSWORD);
+        key = LongTermKey.of(PasswordAlgorithm.MD5, TurnBenchmarkServer.USER, name, TurnBenchmarkServer.PASSWORD);
         request(StunMethod.ALLOCATE);
     }
 
@@ -227,7 +232,7 @@ final class RelayedClient {
     }
 
     /** Sends a packet of {@code size} bytes from the peer to itself, bypassing the server. */
-    void sendPastServer(int size) {
+    void sendBypassingServer(int size) {
         ByteBuf out = PooledByteBufAllocator.DEFAULT.directBuffer(size);
         fill(out, size, ++sentToPeer);
         peer.send(out, self.high(), self.low(), self.port());

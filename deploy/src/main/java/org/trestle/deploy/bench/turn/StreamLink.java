@@ -14,10 +14,10 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.stun.Framing;
+import org.trestle.turn.stun.TurnFraming;
 
 /** A client transport over TCP or TLS. */
-final class StreamLink implements Link {
+final class StreamLink implements ClientLink {
     private final Channel channel;
     private @Nullable List<ByteBuf> early = new ArrayList<>();
 
@@ -93,9 +93,9 @@ final class StreamLink implements Link {
 
         @Override
         protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-            while (in.readableBytes() >= Framing.PREFIX) {
-                int length = Framing.frameLength(in, in.readerIndex());
-                if (length == Framing.NOT_TURN) {
+            while (in.readableBytes() >= TurnFraming.PREFIX) {
+                int length = TurnFraming.frameLength(in, in.readerIndex());
+                if (length == TurnFraming.NOT_TURN) {
                     ctx.close();
                     return;
                 }

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
-import org.trestle.deploy.bench.Rounds;
 import org.trestle.deploy.bench.Workload;
 
 /** The entry point of {@code deploy/bench turn}. */
@@ -85,7 +85,8 @@ public final class TurnBench {
     }
 
     private static void run(Path distribution, Path scratch, Options options) throws IOException {
-        Results results = options.redraw ? Rounds.read(options.output, NAME) : measured(distribution, scratch, options);
+        Results results =
+                options.redraw ? BenchmarkRunner.read(options.output, NAME) : measured(distribution, scratch, options);
         write(options.output, results);
         System.out.println();
         System.out.println(results.table());
@@ -96,45 +97,46 @@ public final class TurnBench {
         String preface = PREFACE.formatted(
                 results.fact(MACHINE),
                 results.fact(JAVA),
-                Results.asWords(results.rounds(), true),
+                Results.describeRounds(results.rounds(), true),
                 results.fact(SECONDS));
-        Rounds.write(directory, NAME, TITLE, preface, results);
+        BenchmarkRunner.write(directory, NAME, TITLE, preface, results);
     }
 
     private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
-        Cores.makeRoom();
-        List<TurnContender> servers = new ArrayList<>();
-        servers.add(new Trestle(distribution, scratch.resolve("trestle")));
+        CpuAffinity.pinToOtherCores();
+        List<TurnBenchmarkServer> servers = new ArrayList<>();
+        servers.add(new TrestleTurnServer(distribution, scratch.resolve("trestle")));
         servers.addAll(coturns(options, scratch));
-        List<Workload<TurnContender>> workloads = workloads(options.seconds);
+        List<Workload<TurnBenchmarkServer>> workloads = workloads(options.seconds);
         workloads.removeIf(
                 workload -> !options.only.isEmpty() && options.only.stream().noneMatch(workload.title()::contains));
-        Results results = new Rounds(System.out).run(servers, workloads, options.rounds);
-        results.note(MACHINE, Machine.words());
+        Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.rounds);
+        results.note(MACHINE, HostDescription.describe());
         results.note(JAVA, Runtime.version().feature());
         results.note(SECONDS, options.seconds);
         return results;
     }
 
     /** Returns the installed coturn servers and the explicitly requested ones. */
-    private static List<Coturn> coturns(Options options, Path scratch) throws IOException {
+    private static List<CoturnServer> coturns(Options options, Path scratch) throws IOException {
         List<Path> named = new ArrayList<>(options.coturns);
         String variable = System.getenv().getOrDefault("COTURN", "");
         if (!variable.isEmpty()) {
             named.add(Path.of(variable));
         }
         String path = System.getenv().getOrDefault("PATH", "");
-        List<Coturn> found = Coturns.of(options.peers ? Coturns.usual(path) : List.of(), named, scratch);
+        List<CoturnServer> found =
+                CoturnFinder.of(options.peers ? CoturnFinder.usual(path) : List.of(), named, scratch);
         if (found.isEmpty() && options.peers) {
             System.out.println("no coturn is here: deploy/bench --install");
         }
         return found;
     }
 
-    private static List<Workload<TurnContender>> workloads(int measured) {
-        Relaying.Seconds first = new Relaying.Seconds(20, measured);
-        Relaying.Seconds later = new Relaying.Seconds(5, measured);
-        List<Workload<TurnContender>> all = new ArrayList<>();
+    private static List<Workload<TurnBenchmarkServer>> workloads(int measured) {
+        RelayWorkload.Seconds first = new RelayWorkload.Seconds(20, measured);
+        RelayWorkload.Seconds later = new RelayWorkload.Seconds(5, measured);
+        List<Workload<TurnBenchmarkServer>> all = new ArrayList<>();
         all.add(udp("single packets, 160 bytes, to peers", 256, 1, 160, true, first, SINGLE));
         all.add(udp("single packets, 160 bytes, to clients", 256, 1, 160, false, later, SINGLE));
         all.add(udp("runs of 4, 160 bytes, to peers", 256, 4, 160, true, later, RUNS_OF_4));
@@ -144,18 +146,26 @@ public final class TurnBench {
         all.add(udp("bursts of 16, 1200 bytes, to peers", 1024, 16, 1200, true, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to clients", 1024, 16, 1200, false, later, BURSTS));
         TurnLoad.Shape both = new TurnLoad.Shape(128, 4, 1200, true, true);
-        all.add(new Relaying("clients over TCP, 1200 bytes, both ways", Link.Kind.TCP, false, both, first, TCP));
-        all.add(new Relaying("clients over TLS, 1200 bytes, both ways", Link.Kind.TLS, false, both, first, TLS));
-        all.add(new Pacing(later));
-        all.add(new Pausing(new Relaying.Seconds(2, 3 * measured)));
-        all.add(new Allocating());
-        all.add(new Holding());
+        all.add(new RelayWorkload(
+                "clients over TCP, 1200 bytes, both ways", ClientLink.Kind.TCP, false, both, first, TCP));
+        all.add(new RelayWorkload(
+                "clients over TLS, 1200 bytes, both ways", ClientLink.Kind.TLS, false, both, first, TLS));
+        all.add(new RelayLatencyWorkload(later));
+        all.add(new GcPauseWorkload(new RelayWorkload.Seconds(2, 3 * measured)));
+        all.add(new AllocationWorkload());
+        all.add(new AllocationMemoryWorkload());
         return all;
     }
 
-    private static Relaying udp(
-            String title, int window, int burst, int size, boolean toPeer, Relaying.Seconds seconds, double most) {
+    private static RelayWorkload udp(
+            String title,
+            int window,
+            int burst,
+            int size,
+            boolean toPeer,
+            RelayWorkload.Seconds seconds,
+            double targetMicros) {
         TurnLoad.Shape shape = new TurnLoad.Shape(window, burst, size, toPeer, !toPeer);
-        return new Relaying(title, Link.Kind.UDP, burst == 16, shape, seconds, most);
+        return new RelayWorkload(title, ClientLink.Kind.UDP, burst == 16, shape, seconds, targetMicros);
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.net.DatagramLoop;
+import org.trestle.turn.net.DatagramBatcher;
 import org.trestle.turn.net.NetCounters;
 
 /**
@@ -24,16 +24,16 @@ import org.trestle.turn.net.NetCounters;
  * and each arrival releases the next packet, so any loss is caused by the server.
  */
 final class TurnLoad implements AutoCloseable {
-    private static final int SECONDS = 20;
-    private static final int AT_ONCE = 64;
-    private static final int MOST_STRAYS = 1_000;
+    private static final int TIMEOUT_SECONDS = 20;
+    private static final int MAX_CONCURRENT_REQUESTS = 64;
+    private static final int MAX_STRAY_PACKETS = 1_000;
     private static final long REPEAT_MILLIS = 500;
     private static final long LOST_AFTER_MILLIS = 200;
 
     private final @Nullable MultiThreadIoEventLoopGroup group;
     private final IoEventLoop executor;
     private final boolean runs;
-    private final List<RelayedClient> lanes = new ArrayList<>();
+    private final List<RelayedClient> clients = new ArrayList<>();
     private CompletableFuture<Integer> setUp = new CompletableFuture<>();
     private boolean channels;
     private int begun;
@@ -46,7 +46,7 @@ final class TurnLoad implements AutoCloseable {
     private final AtomicLong lost = new AtomicLong();
     private final AtomicLong disordered = new AtomicLong();
     private Shape shape = new Shape(0, 1, 24, true, true);
-    private @Nullable Pacer pacer;
+    private @Nullable PacketPacer pacer;
 
     /**
      * The traffic pattern.
@@ -80,24 +80,24 @@ final class TurnLoad implements AutoCloseable {
     }
 
     /** Creates allocations, optionally with channels, and waits until the server has answered all requests. */
-    void open(int count, Link.Kind kind, InetSocketAddress server, @Nullable SslContext tls, boolean withChannels)
+    void open(int count, ClientLink.Kind kind, InetSocketAddress server, @Nullable SslContext tls, boolean withChannels)
             throws IOException {
         on(() -> {
             setUp = new CompletableFuture<>();
             channels = withChannels;
             begun = 0;
             done = 0;
-            lanes.clear();
-            DatagramLoop loop = new DatagramLoop(executor, new NetCounters());
+            clients.clear();
+            DatagramBatcher loop = new DatagramBatcher(executor, new NetCounters());
             for (int i = 0; i < count; i++) {
-                lanes.add(new RelayedClient(this, loop, kind, server, tls));
+                clients.add(new RelayedClient(this, loop, kind, server, tls));
             }
-            while (begun < Math.min(AT_ONCE, count)) {
-                lanes.get(begun++).begin();
+            while (begun < Math.min(MAX_CONCURRENT_REQUESTS, count)) {
+                clients.get(begun++).begin();
             }
         });
         ScheduledFuture<?> repeating = executor.scheduleAtFixedRate(
-                () -> lanes.forEach(RelayedClient::repeat), REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
+                () -> clients.forEach(RelayedClient::retransmit), REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
         try {
             await(setUp);
         } finally {
@@ -105,26 +105,26 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    void allocated(RelayedClient lane) {
+    void allocated(RelayedClient client) {
         if (channels) {
-            lane.bind();
+            client.bind();
         } else {
-            ready(lane);
+            ready(client);
         }
     }
 
-    void ready(RelayedClient lane) {
+    void ready(RelayedClient client) {
         done++;
-        if (begun < lanes.size()) {
-            lanes.get(begun++).begin();
-        } else if (done == lanes.size()) {
+        if (begun < clients.size()) {
+            clients.get(begun++).begin();
+        } else if (done == clients.size()) {
             setUp.complete(done);
         }
     }
 
     /** Counts an unexpected packet. */
     void stray() {
-        if (++strays > MOST_STRAYS) {
+        if (++strays > MAX_STRAY_PACKETS) {
             failed("the server sends what is neither STUN nor ChannelData");
         }
     }
@@ -150,12 +150,12 @@ final class TurnLoad implements AutoCloseable {
         on(() -> {
             shape = new Shape(0, 1, size, true, false);
             stopPacer();
-            pacer = Pacer.start(executor, packetsPerSecond, () -> {
-                RelayedClient lane = lanes.get(turn++ % lanes.size());
+            pacer = PacketPacer.start(executor, packetsPerSecond, () -> {
+                RelayedClient client = clients.get(turn++ % clients.size());
                 if (throughServer) {
-                    lane.sendToPeer(1, size);
+                    client.sendToPeer(1, size);
                 } else {
-                    lane.sendPastServer(size);
+                    client.sendBypassingServer(size);
                 }
             });
         });
@@ -169,18 +169,18 @@ final class TurnLoad implements AutoCloseable {
     }
 
     /** Records packet latencies for the given time. {@link #pace} must be active. */
-    Delays delays(double seconds) throws IOException {
-        Delays delays = new Delays();
-        countIn(delays);
-        Relaying.pass(seconds);
-        countIn(null);
+    PacketLatencyHistogram delays(double seconds) throws IOException {
+        PacketLatencyHistogram delays = new PacketLatencyHistogram();
+        recordTo(delays);
+        RelayWorkload.sleep(seconds);
+        recordTo(null);
         return delays;
     }
 
-    private void countIn(@Nullable Delays delays) throws IOException {
+    private void recordTo(@Nullable PacketLatencyHistogram delays) throws IOException {
         on(() -> {
             if (pacer != null) {
-                pacer.countIn(delays);
+                pacer.recordTo(delays);
             }
         });
     }
@@ -213,11 +213,11 @@ final class TurnLoad implements AutoCloseable {
         }
         while (inFlight + shape.burst() <= room) {
             int number = turn++;
-            RelayedClient lane = lanes.get(number / directions % lanes.size());
+            RelayedClient client = clients.get(number / directions % clients.size());
             if (shape.toPeer() && (directions == 1 || number % 2 == 0)) {
-                lane.sendToPeer(shape.burst(), shape.size());
+                client.sendToPeer(shape.burst(), shape.size());
             } else {
-                lane.sendToClient(shape.burst(), shape.size());
+                client.sendToClient(shape.burst(), shape.size());
             }
             inFlight += shape.burst();
         }
@@ -240,7 +240,7 @@ final class TurnLoad implements AutoCloseable {
     void awaitDelivered(long packets, double seconds) {
         long until = System.nanoTime() + (long) (seconds * 1e9);
         while (delivered.get() < packets && System.nanoTime() < until) {
-            Relaying.pass(0.05);
+            RelayWorkload.sleep(0.05);
         }
     }
 
@@ -261,13 +261,13 @@ final class TurnLoad implements AutoCloseable {
         });
         // Delete in batches. A request dropped from the server's full buffer would leave its allocation and address in
         // use.
-        for (int from = 0; from < lanes.size(); from += AT_ONCE) {
-            List<RelayedClient> some = lanes.subList(from, Math.min(lanes.size(), from + AT_ONCE));
+        for (int from = 0; from < clients.size(); from += MAX_CONCURRENT_REQUESTS) {
+            List<RelayedClient> some = clients.subList(from, Math.min(clients.size(), from + MAX_CONCURRENT_REQUESTS));
             on(() -> some.forEach(RelayedClient::end));
-            Relaying.pass(0.01);
+            RelayWorkload.sleep(0.01);
         }
         if (group != null) {
-            group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(SECONDS, TimeUnit.SECONDS);
+            group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -291,11 +291,11 @@ final class TurnLoad implements AutoCloseable {
 
     private static void await(CompletableFuture<Integer> future) throws IOException {
         try {
-            future.get(SECONDS, TimeUnit.SECONDS);
+            future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw new IOException(e.getCause());
         } catch (TimeoutException e) {
-            throw new IOException("no answer for " + SECONDS + " s", e);
+            throw new IOException("no answer for " + TIMEOUT_SECONDS + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(e);

@@ -17,15 +17,17 @@ final class EstablishedClients implements AutoCloseable {
 
     EstablishedClients(InetSocketAddress server, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            LoadStream stream = load.login(server, Way.TLS, Friends.name(i), "established");
+            LoadStream stream = load.login(server, ClientTransport.TLS, RosterAccounts.name(i), "established");
             streams.add(stream);
-            exchange(stream, "<message to='" + Friends.jid(i) + "/established'><body>still here</body></message>");
+            exchange(
+                    stream,
+                    "<message to='" + RosterAccounts.jid(i) + "/established'><body>still here</body></message>");
         }
     }
 
     private void exchange(LoadStream stream, String message) {
         long sent = System.nanoTime();
-        stream.asking(message, "</message>").thenRun(() -> {
+        stream.requestAsync(message, "</message>").thenRun(() -> {
             roundTripNanos.add(System.nanoTime() - sent);
             load.group().schedule(() -> exchange(stream, message), PERIOD_MILLIS, TimeUnit.MILLISECONDS);
         });

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * counts closing tags or passes on raw input, which keeps the generator's CPU usage low.
  */
 final class LoadStream extends ChannelInboundHandlerAdapter {
-    static final int PATIENCE_SECONDS = 60;
+    static final int TIMEOUT_SECONDS = 60;
 
     static final byte[] MESSAGE_END = "</message>".getBytes(StandardCharsets.US_ASCII);
     static final byte[] PRESENCE_END = "</presence>".getBytes(StandardCharsets.US_ASCII);
-    private static final int SAID_LIMIT = 64 * 1024;
+    private static final int MAX_INPUT_CHARS = 64 * 1024;
 
     private final Channel channel;
-    private final StringBuilder said = new StringBuilder();
+    private final StringBuilder input = new StringBuilder();
     private @Nullable String awaited;
     private CompletableFuture<String> found = new CompletableFuture<>();
     private @Nullable Consumer<ByteBuf> reader;
@@ -71,17 +71,17 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends text and waits for the expected text. Returns the input up to and including the match. */
-    String ask(String text, String words) throws IOException {
-        return await(asking(text, words), words);
+    String request(String text, String expected) throws IOException {
+        return await(requestAsync(text, expected), expected);
     }
 
-    /** Like {@link #ask}, but asynchronous. */
-    CompletableFuture<String> asking(String text, String words) {
+    /** Like {@link #request}, but asynchronous. */
+    CompletableFuture<String> requestAsync(String text, String expected) {
         CompletableFuture<String> answer = new CompletableFuture<>();
         channel.eventLoop().execute(() -> {
-            awaited = words;
+            awaited = expected;
             found = answer;
-            look();
+            matchInput();
             channel.writeAndFlush(bytes(text));
         });
         return answer;
@@ -117,12 +117,12 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends text. */
-    void say(String text) {
+    void write(String text) {
         channel.eventLoop().execute(() -> channel.writeAndFlush(bytes(text)));
     }
 
     /** Sends text and passes all further input to {@code reader}, which must not retain the buffer. */
-    void say(String text, Consumer<ByteBuf> reader) {
+    void write(String text, Consumer<ByteBuf> reader) {
         channel.eventLoop().execute(() -> {
             this.reader = reader;
             channel.writeAndFlush(bytes(text));
@@ -138,7 +138,9 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     }
 
     ByteBuf bytes(String text) {
-        return framed ? Frames.text(channel.alloc(), text) : ByteBufUtil.writeUtf8(channel.alloc(), text);
+        return framed
+                ? ClientWebSocketFrames.text(channel.alloc(), text)
+                : ByteBufUtil.writeUtf8(channel.alloc(), text);
     }
 
     void close() {
@@ -152,10 +154,10 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         CompletableFuture<Void> over = new CompletableFuture<>();
         channel.closeFuture().addListener(closed -> over.complete(null));
         if (framed) {
-            say("<close xmlns='urn:ietf:params:xml:ns:xmpp-framing'/>");
-            channel.eventLoop().execute(() -> channel.writeAndFlush(Frames.close(channel.alloc())));
+            write("<close xmlns='urn:ietf:params:xml:ns:xmpp-framing'/>");
+            channel.eventLoop().execute(() -> channel.writeAndFlush(ClientWebSocketFrames.close(channel.alloc())));
         } else {
-            say("</stream:stream>");
+            write("</stream:stream>");
         }
         return over;
     }
@@ -167,8 +169,8 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
             if (reader != null) {
                 reader.accept(in);
             } else {
-                said.append(in.toString(StandardCharsets.UTF_8));
-                look();
+                input.append(in.toString(StandardCharsets.UTF_8));
+                matchInput();
             }
         } finally {
             in.release();
@@ -203,24 +205,24 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void look() {
-        String words = awaited;
-        int at = words == null ? -1 : said.indexOf(words);
-        if (words != null && at >= 0) {
-            String before = said.substring(0, at + words.length());
-            said.delete(0, at + words.length());
+    private void matchInput() {
+        String expected = awaited;
+        int at = expected == null ? -1 : input.indexOf(expected);
+        if (expected != null && at >= 0) {
+            String before = input.substring(0, at + expected.length());
+            input.delete(0, at + expected.length());
             awaited = null;
             found.complete(before);
-        } else if (said.indexOf("</stream:stream>") >= 0
-                || said.indexOf("<failure") >= 0
-                || said.length() > SAID_LIMIT) {
-            found.completeExceptionally(new IOException("the server said " + said));
+        } else if (input.indexOf("</stream:stream>") >= 0
+                || input.indexOf("<failure") >= 0
+                || input.length() > MAX_INPUT_CHARS) {
+            found.completeExceptionally(new IOException("the server said " + input));
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        found.completeExceptionally(new IOException("the server closed the connection; it had said " + said));
+        found.completeExceptionally(new IOException("the server closed the connection; it had said " + input));
     }
 
     @Override
@@ -230,7 +232,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     }
 
     static <T> T await(CompletableFuture<T> future, String what) throws IOException {
-        return await(future, what, PATIENCE_SECONDS);
+        return await(future, what, TIMEOUT_SECONDS);
     }
 
     static <T> T await(CompletableFuture<T> future, String what, int seconds) throws IOException {

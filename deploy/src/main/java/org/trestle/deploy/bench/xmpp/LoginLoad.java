@@ -105,9 +105,9 @@ final class LoginLoad implements AutoCloseable {
             worker.loop.execute(worker::tick);
         }
         Tally total = new Tally();
-        int patience = (int) duration.plus(TIMEOUT).toSeconds() + LoadStream.PATIENCE_SECONDS;
+        int timeoutSeconds = (int) duration.plus(TIMEOUT).toSeconds() + LoadStream.TIMEOUT_SECONDS;
         for (Worker worker : workers) {
-            total.add(LoadStream.await(worker.done, "the end of the logins", patience));
+            total.add(LoadStream.await(worker.done, "the end of the logins", timeoutSeconds));
         }
         return total;
     }
@@ -160,7 +160,7 @@ final class LoginLoad implements AutoCloseable {
 
         private void arrive() {
             long number = tally.arrivals++ * THREADS + index;
-            LoginAttempt attempt = new LoginAttempt("u" + number % XmppContender.USERS, tls, salted, this::ended);
+            LoginAttempt attempt = new LoginAttempt("u" + number % XmppBenchmarkServer.USERS, tls, salted, this::ended);
             open.add(attempt);
             bootstrap
                     .handler(attempt)

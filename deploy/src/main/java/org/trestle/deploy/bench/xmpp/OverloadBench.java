@@ -7,7 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.NoSuchElementException;
-import org.trestle.deploy.bench.Cost;
+import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** Measures the peak login rate of one node of three, then offers it a multiple of that rate. */
@@ -101,7 +101,7 @@ public final class OverloadBench {
     }
 
     static Result measure(Path distribution, Path scratch, Options options) throws IOException {
-        TrestleContender cluster = new TrestleContender(distribution, scratch.resolve("overload"), 3, true);
+        TrestleXmppServer cluster = new TrestleXmppServer(distribution, scratch.resolve("overload"), 3, true);
         try {
             cluster.start();
             return measure(cluster, options);
@@ -110,7 +110,7 @@ public final class OverloadBench {
         }
     }
 
-    private static Result measure(TrestleContender cluster, Options options) throws IOException {
+    private static Result measure(TrestleXmppServer cluster, Options options) throws IOException {
         try (EstablishedClients established = new EstablishedClients(cluster.clients(), ESTABLISHED);
                 LoginLoad load = new LoginLoad(cluster.clients())) {
             List<String> earlier = cluster.logLines();
@@ -137,7 +137,7 @@ public final class OverloadBench {
     }
 
     private static Phase phase(
-            String name, Duration duration, TrestleContender cluster, EstablishedClients established, Load load)
+            String name, Duration duration, TrestleXmppServer cluster, EstablishedClients established, Load load)
             throws IOException {
         List<Long> nodes = cluster.processes();
         List<List<Long>> groups = List.of(
@@ -147,14 +147,14 @@ public final class OverloadBench {
         established.takeRoundTrips();
         long[] micros = new long[groups.size()];
         for (int i = 0; i < micros.length; i++) {
-            micros[i] = Cost.of(groups.get(i)).cpuMicros();
+            micros[i] = ResourceUsage.of(groups.get(i)).cpuMicros();
         }
         long start = System.nanoTime();
         LoginLoad.Tally logins = load.run();
         double elapsedMicros = (System.nanoTime() - start) / 1e3;
         Double[] cores = new Double[micros.length];
         for (int i = 0; i < micros.length; i++) {
-            cores[i] = (Cost.of(groups.get(i)).cpuMicros() - micros[i]) / elapsedMicros;
+            cores[i] = (ResourceUsage.of(groups.get(i)).cpuMicros() - micros[i]) / elapsedMicros;
         }
         return new Phase(name, duration.toMillis() / 1e3, logins, established.takeRoundTrips(), List.of(cores));
     }

@@ -57,7 +57,7 @@ final class ScramClient {
         int rounds = Integer.parseInt(saltAndRounds.substring(slash + 1));
         try {
             return SecretKeyFactory.getInstance("PBKDF2WithHmacSHA1")
-                    .generateSecret(new PBEKeySpec(XmppContender.PASSWORD.toCharArray(), salt, rounds, 160))
+                    .generateSecret(new PBEKeySpec(XmppBenchmarkServer.PASSWORD.toCharArray(), salt, rounds, 160))
                     .getEncoded();
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException(missing);

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
-import org.trestle.deploy.bench.Rounds;
 import org.trestle.deploy.bench.Workload;
 
 /** The entry point of {@code deploy/bench xmpp}. */
@@ -87,8 +87,9 @@ public final class XmppBench {
     }
 
     private static void run(Path distribution, Path scratch, Options options) throws IOException {
-        Results results =
-                options.redraw ? Rounds.read(options.output, options.name) : measured(distribution, scratch, options);
+        Results results = options.redraw
+                ? BenchmarkRunner.read(options.output, options.name)
+                : measured(distribution, scratch, options);
         write(options.output, options.name, results);
         System.out.println();
         System.out.println(results.table());
@@ -99,45 +100,45 @@ public final class XmppBench {
         // The warm-up rule is stored with the results, so a redrawn page reports the rule that applied to them.
         String warmUp = results.noted(WARM_UP) ? " " + results.fact(WARM_UP) : "";
         String preface = PREFACE.formatted(
-                Results.asWords(results.rounds(), true), results.fact(SECONDS), results.fact(CORES), warmUp);
-        Rounds.write(directory, name, TITLE, preface, results);
+                Results.describeRounds(results.rounds(), true), results.fact(SECONDS), results.fact(CORES), warmUp);
+        BenchmarkRunner.write(directory, name, TITLE, preface, results);
     }
 
     private static Results measured(Path distribution, Path scratch, Options options) throws IOException {
-        List<XmppContender> servers = new ArrayList<>();
-        servers.add(new TrestleContender(distribution, scratch.resolve("trestle"), 1, true));
-        servers.add(new TrestleContender(distribution, scratch.resolve("two"), 2, options.twoNodes));
-        servers.add(new TrestleContender(distribution, scratch.resolve("three"), 3, false));
+        List<XmppBenchmarkServer> servers = new ArrayList<>();
+        servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 1, true));
+        servers.add(new TrestleXmppServer(distribution, scratch.resolve("two"), 2, options.twoNodes));
+        servers.add(new TrestleXmppServer(distribution, scratch.resolve("three"), 3, false));
         if (options.peers) {
-            servers.add(new ProsodyContender(scratch.resolve("prosody")));
-            servers.add(new EjabberdContender(scratch.resolve("ejabberd")));
+            servers.add(new ProsodyServer(scratch.resolve("prosody")));
+            servers.add(new EjabberdServer(scratch.resolve("ejabberd")));
         }
         servers.removeIf(server -> !options.servers.isEmpty() && !options.servers.contains(server.name()));
-        Traffic.Seconds first = new Traffic.Seconds(20, options.seconds);
-        Traffic.Seconds later = new Traffic.Seconds(5, options.seconds);
-        List<Workload<XmppContender>> workloads = new ArrayList<>(List.of(
-                new Traffic(Traffic.Kind.CLIENTS, first),
-                new Traffic(Traffic.Kind.SECURED_CLIENTS, later),
-                ComparedTraffic.webSockets(later),
-                ComparedTraffic.resumable(first),
-                new Traffic(Traffic.Kind.COMPONENT_TO_CLIENTS, later),
-                new Traffic(Traffic.Kind.CLIENTS_TO_COMPONENT, later),
-                new Traffic(Traffic.Kind.COMPONENTS, later),
-                new SteadyTraffic(later),
-                new RoomTraffic(new Traffic.Seconds(0, options.seconds)),
-                new RoomStorm(),
-                new Logins(Way.PLAIN),
-                new Logins(Way.TLS),
-                new Storm(),
-                new Idle(Way.PLAIN, 10_000),
-                new Idle(Way.TLS, 10_000),
-                new Idle(Way.WEB_SOCKET, 10_000),
-                new IdleResumable(10_000)));
+        ThroughputWorkload.Seconds first = new ThroughputWorkload.Seconds(20, options.seconds);
+        ThroughputWorkload.Seconds later = new ThroughputWorkload.Seconds(5, options.seconds);
+        List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>(List.of(
+                new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS, first),
+                new ThroughputWorkload(ThroughputWorkload.Kind.SECURED_CLIENTS, later),
+                RelativeCostWorkload.webSockets(later),
+                RelativeCostWorkload.resumable(first),
+                new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENT_TO_CLIENTS, later),
+                new ThroughputWorkload(ThroughputWorkload.Kind.CLIENTS_TO_COMPONENT, later),
+                new ThroughputWorkload(ThroughputWorkload.Kind.COMPONENTS, later),
+                new FixedRateWorkload(later),
+                new RoomMessageWorkload(new ThroughputWorkload.Seconds(0, options.seconds)),
+                new RoomJoinWorkload(),
+                new LoginWorkload(ClientTransport.PLAIN),
+                new LoginWorkload(ClientTransport.TLS),
+                new LoginStormWorkload(),
+                new IdleMemoryWorkload(ClientTransport.PLAIN, 10_000),
+                new IdleMemoryWorkload(ClientTransport.TLS, 10_000),
+                new IdleMemoryWorkload(ClientTransport.WEB_SOCKET, 10_000),
+                new ResumableMemoryWorkload(10_000)));
         workloads.removeIf(
                 workload -> !options.only.isEmpty() && options.only.stream().noneMatch(workload.title()::contains));
-        Results results = new Rounds(System.out).run(servers, workloads, options.rounds);
+        Results results = new BenchmarkRunner(System.out).run(servers, workloads, options.rounds);
         results.note(SECONDS, options.seconds);
-        results.note(WARM_UP, Compilers.METHOD);
+        results.note(WARM_UP, JitWarmUp.METHOD);
         results.note(CORES, Runtime.getRuntime().availableProcessors());
         return results;
     }

@@ -27,10 +27,10 @@ import java.util.concurrent.TimeUnit;
 /** The load generator of one measurement. All its clients and components run on one thread. */
 final class XmppLoad implements AutoCloseable {
     static final String STREAM = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
-            + " xmlns:stream='http://etherx.jabber.org/streams' to='" + XmppContender.DOMAIN + "'>";
+            + " xmlns:stream='http://etherx.jabber.org/streams' to='" + XmppBenchmarkServer.DOMAIN + "'>";
 
     private static final String OPEN =
-            "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' version='1.0' to='" + XmppContender.DOMAIN + "'/>";
+            "<open xmlns='urn:ietf:params:xml:ns:xmpp-framing' version='1.0' to='" + XmppBenchmarkServer.DOMAIN + "'/>";
 
     private static final int COMPONENT_SECONDS = 30;
     private static final int END_SECONDS = 120;
@@ -55,32 +55,34 @@ final class XmppLoad implements AutoCloseable {
     }
 
     /** Returns a client that has logged in with SCRAM-SHA-1, bound {@code resource} and sent initial presence. */
-    LoadStream client(InetSocketAddress server, Way way, int number, String resource) throws IOException {
-        LoadStream stream = login(server, way, "u" + number, resource);
-        stream.say("<presence/>");
-        stream.ask("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>", "result");
+    LoadStream client(InetSocketAddress server, ClientTransport transport, int number, String resource)
+            throws IOException {
+        LoadStream stream = login(server, transport, "u" + number, resource);
+        stream.write("<presence/>");
+        stream.request("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>", "result");
         return stream;
     }
 
-    LoadStream login(InetSocketAddress server, Way way, String user, String resource) throws IOException {
+    LoadStream login(InetSocketAddress server, ClientTransport transport, String user, String resource)
+            throws IOException {
         LoadStream stream = connect(server);
-        String opening = way == Way.WEB_SOCKET ? OPEN : STREAM;
-        if (way == Way.WEB_SOCKET) {
+        String opening = transport == ClientTransport.WEB_SOCKET ? OPEN : STREAM;
+        if (transport == ClientTransport.WEB_SOCKET) {
             stream.secure(tls);
-            String answer = stream.ask(Frames.OPENING, "\r\n\r\n");
+            String answer = stream.request(ClientWebSocketFrames.OPENING, "\r\n\r\n");
             if (!answer.startsWith("HTTP/1.1 101 ")) {
                 throw new IOException("no WebSocket: " + answer);
             }
             stream.frame();
-        } else if (way == Way.TLS) {
-            stream.ask(opening, "</stream:features>");
-            stream.ask("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", "<proceed");
+        } else if (transport == ClientTransport.TLS) {
+            stream.request(opening, "</stream:features>");
+            stream.request("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", "<proceed");
             stream.secure(tls);
         }
-        stream.ask(opening, "</stream:features>");
+        stream.request(opening, "</stream:features>");
         scram(stream, user);
-        stream.ask(opening, "</stream:features>");
-        String bound = stream.ask(
+        stream.request(opening, "</stream:features>");
+        String bound = stream.request(
                 "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
                         + "</resource></bind></iq>",
                 "</iq>");
@@ -100,7 +102,7 @@ final class XmppLoad implements AutoCloseable {
     /**
      * Connects a component and waits until it is reachable. Retries while the server still has the previous connection.
      */
-    LoadStream component(XmppContender server, InetSocketAddress address, int number) throws IOException {
+    LoadStream component(XmppBenchmarkServer server, InetSocketAddress address, int number) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(COMPONENT_SECONDS);
         while (true) {
             try {
@@ -111,25 +113,25 @@ final class XmppLoad implements AutoCloseable {
                 if (System.nanoTime() > until) {
                     throw refused;
                 }
-                Traffic.after(this, 1);
+                ThroughputWorkload.after(this, 1);
             }
         }
     }
 
-    private LoadStream accepted(XmppContender server, InetSocketAddress address, int number) throws IOException {
+    private LoadStream accepted(XmppBenchmarkServer server, InetSocketAddress address, int number) throws IOException {
         LoadStream stream = connect(address);
-        String header = stream.ask(
+        String header = stream.request(
                 "<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
                         + " xmlns:stream='http://etherx.jabber.org/streams' to='" + server.component(number) + "'>",
                 " id=");
-        String rest = stream.ask("", ">");
+        String rest = stream.request("", ">");
         char quote = rest.charAt(0);
         String id = rest.substring(1, rest.indexOf(quote, 1));
         if (header.isEmpty()) {
             throw new IOException("no stream header");
         }
-        stream.ask("<handshake>" + sha1(id + server.secret(number)) + "</handshake>", "<handshake");
-        stream.ask("", ">");
+        stream.request("<handshake>" + sha1(id + server.secret(number)) + "</handshake>", "<handshake");
+        stream.request("", ">");
         return stream;
     }
 
@@ -142,19 +144,19 @@ final class XmppLoad implements AutoCloseable {
             String hello = "hello" + i;
             String message =
                     "<message from='" + jid + "' to='" + jid + "' type='chat'><body>" + hello + "</body></message>";
-            String answer = component.ask(message, "</message>");
+            String answer = component.request(message, "</message>");
             if (answer.contains(hello) && !answer.contains("<error")) {
                 return;
             }
-            Traffic.after(this, 1);
+            ThroughputWorkload.after(this, 1);
         }
         throw new IOException("nothing arrives at " + jid);
     }
 
     private void scram(LoadStream stream, String user) throws IOException {
         ScramClient scram = new ScramClient(user, salted);
-        stream.ask(scram.response(stream.ask(scram.auth(), ScramClient.CHALLENGE_END)), "<success");
-        stream.ask("", ">");
+        stream.request(scram.response(stream.request(scram.auth(), ScramClient.CHALLENGE_END)), "<success");
+        stream.request("", ">");
     }
 
     private static String sha1(String text) throws IOException {

@@ -8,8 +8,8 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
-import org.trestle.deploy.bench.Rounds;
 
 final class XmppBenchTest {
     private static final Path DOCS = Path.of("..", "docs", "bench");
@@ -18,7 +18,7 @@ final class XmppBenchTest {
     @ValueSource(strings = {"rooms", "resumable"})
     void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(String name, @TempDir Path directory)
             throws Exception {
-        Results results = Rounds.read(DOCS, name);
+        Results results = BenchmarkRunner.read(DOCS, name);
         XmppBench.write(directory, name, results);
         for (String file : new String[] {name + ".md", name + ".svg", name + ".tsv"}) {
             assertEquals(

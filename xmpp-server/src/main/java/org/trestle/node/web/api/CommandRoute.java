@@ -15,57 +15,57 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.Obstacle;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.ApiCommandCall;
 import org.trestle.node.console.Check;
-import org.trestle.node.console.FieldCall;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Usage;
-import org.trestle.node.console.Verb;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.web.body.BodyFields;
-import org.trestle.node.web.body.JsonAnswer;
+import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
-import org.trestle.node.web.login.Administrators;
-import org.trestle.node.web.login.Caller;
+import org.trestle.node.web.body.RequestBodyParser;
+import org.trestle.node.web.login.AdminAuthenticator;
+import org.trestle.node.web.login.AdminPrincipal;
 
 /** Runs console commands for authorized callers at {@code /api/v2/…}. */
 public final class CommandRoute implements JsonRoute {
     static final String PREFIX = "/api/v2/";
 
     /** The response header for a command's additional notes. There is one percent-encoded header per line. */
-    static final String NOTE = "x-trestle-note";
+    static final String NOTE_HEADER = "x-trestle-note";
 
     private static final Logger log = LoggerFactory.getLogger(CommandRoute.class);
     /** The maximum body size in bytes, enough for a file with 100,000 users. */
-    private static final int CONTENT = 4 << 20;
+    private static final int MAX_BODY_BYTES = 4 << 20;
 
-    private final Map<String, Verb<?>> verbs;
-    private final Administrators administrators;
-    private final Desk desk;
+    private final Map<String, ConsoleCommand<?>> verbs;
+    private final AdminAuthenticator administrators;
+    private final WebCommandExecutor executor;
 
-    public CommandRoute(List<Verb<?>> verbs, Administrators administrators, Desk desk) {
+    public CommandRoute(List<ConsoleCommand<?>> verbs, AdminAuthenticator administrators, WebCommandExecutor executor) {
         this.verbs = verbs.stream().collect(Collectors.toMap(CommandRoute::path, Function.identity()));
         this.administrators = administrators;
-        this.desk = desk;
+        this.executor = executor;
     }
 
-    public static String path(Verb<?> verb) {
+    public static String path(ConsoleCommand<?> verb) {
         return PREFIX + verb.words().replace(' ', '/');
     }
 
     /** Returns whether the command is read-only, and therefore accepts GET. */
-    public static boolean isLook(Verb<?> verb) {
-        return verb.right() == Verb.Right.LOOK;
+    public static boolean isReadOnly(ConsoleCommand<?> verb) {
+        return verb.permission() == ConsoleCommand.Permission.LOOK;
     }
 
     /**
      * Returns whether the command accepts POST. A read-only command does if it takes a file, which does not fit in a
      * URL.
      */
-    public static boolean takesBody(Verb<?> verb) {
-        return !isLook(verb)
+    public static boolean takesBody(ConsoleCommand<?> verb) {
+        return !isReadOnly(verb)
                 || verb.usage().arguments().stream().anyMatch(argument -> argument.type() == Usage.Type.FILE);
     }
 
@@ -75,74 +75,81 @@ public final class CommandRoute implements JsonRoute {
     }
 
     @Override
-    public int mostContent() {
-        return CONTENT;
+    public int maxBodyBytes() {
+        return MAX_BODY_BYTES;
     }
 
     @Override
     public CompletionStage<Optional<HttpAnswer>> authorizeBody(HttpRequest head) {
         return administrators
-                .only(head, Verb.Right.LOOK, caller -> HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.CONTINUE)))
+                .authorize(
+                        head,
+                        ConsoleCommand.Permission.LOOK,
+                        caller -> HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.CONTINUE)))
                 .thenApply(answer ->
                         answer.status().equals(HttpResponseStatus.CONTINUE) ? Optional.empty() : Optional.of(answer));
     }
 
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-        Verb<?> verb = verbs.get(request.path());
-        Verb.Right needed = verb == null ? Verb.Right.LOOK : verb.right();
-        return administrators.only(request, needed, caller -> admitted(request, verb, caller));
+        ConsoleCommand<?> verb = verbs.get(request.path());
+        ConsoleCommand.Permission needed = verb == null ? ConsoleCommand.Permission.LOOK : verb.permission();
+        return administrators.authorize(request, needed, caller -> dispatch(request, verb, caller));
     }
 
-    private CompletionStage<HttpAnswer> admitted(HttpRequest request, @Nullable Verb<?> verb, Caller caller) {
+    private CompletionStage<HttpAnswer> dispatch(
+            HttpRequest request, @Nullable ConsoleCommand<?> verb, AdminPrincipal caller) {
         if (verb == null) {
-            return HttpRoute.now(JsonAnswer.error(
+            return HttpRoute.now(JsonResponses.error(
                     HttpResponseStatus.NOT_FOUND, "there is no such command; /api/openapi.json lists all commands"));
         }
-        boolean get = isLook(verb) && request.method().equals("GET");
+        boolean get = isReadOnly(verb) && request.method().equals("GET");
         if (!get && !(takesBody(verb) && request.method().equals("POST"))) {
-            String allowed = !isLook(verb) ? "POST" : takesBody(verb) ? "GET, POST" : "GET";
-            return HttpRoute.now(JsonAnswer.wrongMethod(request.method(), allowed));
+            String allowed = !isReadOnly(verb) ? "POST" : takesBody(verb) ? "GET, POST" : "GET";
+            return HttpRoute.now(JsonResponses.wrongMethod(request.method(), allowed));
         }
-        if (!isLook(verb)) {
+        if (!isReadOnly(verb)) {
             log.info("client={} user={} runs \"{}\"", request.client().getHostString(), caller.name(), verb.words());
         }
-        return desk.run(verb.right(), () -> run(verb, request, get, caller.right()))
+        return executor.run(verb.permission(), () -> run(verb, request, get, caller.right()))
                 .exceptionally(CommandRoute::busy);
     }
 
-    private static HttpAnswer run(Verb<?> verb, HttpRequest request, boolean get, Verb.Right right) {
+    private static HttpAnswer run(
+            ConsoleCommand<?> verb, HttpRequest request, boolean get, ConsoleCommand.Permission right) {
         try {
-            FieldCall.Outcome outcome = FieldCall.run(verb, get ? request.query() : BodyFields.of(request), right);
-            HttpAnswer answer = JsonAnswer.of(status(outcome.exit()), outcome.json());
+            ApiCommandCall.Outcome outcome =
+                    ApiCommandCall.run(verb, get ? request.query() : RequestBodyParser.of(request), right);
+            HttpAnswer answer = JsonResponses.of(status(outcome.exit()), outcome.json());
             for (String note : outcome.notes()) {
                 answer = answer.with(
-                        NOTE, URLEncoder.encode(note, StandardCharsets.UTF_8).replace("+", "%20"));
+                        NOTE_HEADER,
+                        URLEncoder.encode(note, StandardCharsets.UTF_8).replace("+", "%20"));
             }
             return answer;
         } catch (ConsoleException refused) {
-            return JsonAnswer.error(status(refused.obstacle()), String.valueOf(refused.getMessage()));
+            return JsonResponses.error(status(refused.category()), String.valueOf(refused.getMessage()));
         } catch (IllegalArgumentException unreadable) {
-            return JsonAnswer.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
-        } catch (IOException | RuntimeException ours) {
+            return JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
+        } catch (IOException | RuntimeException unexpected) {
             // The caller gets a summary of the internal error, and the log gets the stack trace.
-            log.error("web: {} failed unexpectedly", verb.words(), ours);
-            return JsonAnswer.error(
+            log.error("web: {} failed unexpectedly", verb.words(), unexpected);
+            return JsonResponses.error(
                     HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                    "internal error; see the node's log for details: " + ours);
+                    "internal error; see the node's log for details: " + unexpected);
         }
     }
 
     private static HttpResponseStatus status(int exit) {
         return switch (exit) {
             case 0 -> HttpResponseStatus.OK;
-            case Check.NOBODY_SERVED -> HttpResponseStatus.SERVICE_UNAVAILABLE;
+            case Check.EXIT_NOT_SERVING -> HttpResponseStatus.SERVICE_UNAVAILABLE;
             default -> HttpResponseStatus.CONFLICT;
         };
     }
 
-    private static HttpResponseStatus status(Obstacle obstacle) {
-        return switch (obstacle) {
+    private static HttpResponseStatus status(ErrorCategory category) {
+        return switch (category) {
             case INVALID -> HttpResponseStatus.BAD_REQUEST;
             case FORBIDDEN -> HttpResponseStatus.FORBIDDEN;
             case MISSING -> HttpResponseStatus.NOT_FOUND;
@@ -154,7 +161,7 @@ public final class CommandRoute implements JsonRoute {
     private static HttpAnswer busy(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof RejectedExecutionException) {
-            return JsonAnswer.error(
+            return JsonResponses.error(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
                     "too many commands are running on this node; try again in a moment");
         }

@@ -7,20 +7,20 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.node.console.Verb;
-import org.trestle.node.web.body.BodyFields;
-import org.trestle.node.web.body.JsonAnswer;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
+import org.trestle.node.web.body.RequestBodyParser;
 
 /** Serves {@code /api/login} and {@code /api/logout} for the web pages. */
 public final class LoginRoute implements JsonRoute {
     private static final String LOGIN = "/api/login";
     private static final String LOGOUT = "/api/logout";
-    private static final int CONTENT = 8192;
+    private static final int MAX_BODY_BYTES = 8192;
 
-    private final Administrators administrators;
+    private final AdminAuthenticator administrators;
 
-    public LoginRoute(Administrators administrators) {
+    public LoginRoute(AdminAuthenticator administrators) {
         this.administrators = administrators;
     }
 
@@ -30,8 +30,8 @@ public final class LoginRoute implements JsonRoute {
     }
 
     @Override
-    public int mostContent() {
-        return CONTENT;
+    public int maxBodyBytes() {
+        return MAX_BODY_BYTES;
     }
 
     @Override
@@ -41,27 +41,27 @@ public final class LoginRoute implements JsonRoute {
             return login ? logIn(request) : administrators.logOut(request);
         }
         if (login && request.method().equals("GET")) {
-            return administrators.only(
+            return administrators.authorize(
                     request,
-                    Verb.Right.LOOK,
-                    caller -> HttpRoute.now(
-                            JsonAnswer.of(HttpResponseStatus.OK, json -> Administrators.tell(caller, json))));
+                    ConsoleCommand.Permission.LOOK,
+                    caller -> HttpRoute.now(JsonResponses.of(
+                            HttpResponseStatus.OK, json -> AdminAuthenticator.writeCaller(caller, json))));
         }
-        return HttpRoute.now(JsonAnswer.wrongMethod(request.method(), login ? "GET, POST" : "POST"));
+        return HttpRoute.now(JsonResponses.wrongMethod(request.method(), login ? "GET, POST" : "POST"));
     }
 
     private CompletionStage<HttpAnswer> logIn(HttpRequest request) {
         Map<String, List<String>> fields;
         try {
-            fields = BodyFields.of(request);
+            fields = RequestBodyParser.of(request);
         } catch (IllegalArgumentException unreadable) {
             return HttpRoute.now(
-                    JsonAnswer.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage())));
+                    JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage())));
         }
         List<String> user = fields.getOrDefault("user", List.of());
         List<String> password = fields.getOrDefault("password", List.of());
         if (user.size() != 1 || password.size() != 1) {
-            return HttpRoute.now(JsonAnswer.error(
+            return HttpRoute.now(JsonResponses.error(
                     HttpResponseStatus.BAD_REQUEST, "a login requires exactly one \"user\" and one \"password\""));
         }
         return administrators.logIn(request, user.get(0), password.get(0));

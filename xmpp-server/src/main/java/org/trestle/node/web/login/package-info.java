@@ -1,7 +1,7 @@
 /**
  * Authentication and authorization for HTTP. Users added with {@code xmpp admin add} have full access, operator
  * accounts have the access of their role, and all others can use only the public routes. A route restricts access with
- * {@link org.trestle.node.web.login.Administrators#only}.
+ * {@link org.trestle.node.web.login.AdminAuthenticator#authorize}.
  *
  * <b>Scripts</b> send Basic authentication (RFC 7617) with each request. The user name is an operator account, a JID,
  * or the local part of a JID in the primary domain. The password is verified as on the client port, under the same rate
@@ -16,7 +16,7 @@
  *     It is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
  * <li>{@code GET /api/login} returns the same object to a caller who is logged in, and 401 otherwise.
  * <li>Every request from a page has the header {@code X-Trestle: 1}. A modifying request without this header or a
- *     same-origin {@code Origin} header is rejected as possible CSRF. The header also suppresses the browser's password
+ *     same-origin {@code EventOrigin} header is rejected as possible CSRF. The header also suppresses the browser's password
  *     dialog.
  * </ul>
  *

@@ -33,7 +33,7 @@ final class PageFile {
             + CONNECT + "; media-src 'self' blob:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
     private static final Pattern NO_GZIP = Pattern.compile("\\bgzip\\s*;\\s*q=0(\\.0*)?\\s*(,|$)");
-    private static final int TAG_OCTETS = 12;
+    private static final int ETAG_BYTES = 12;
 
     private final String type;
     private final byte[] plain;
@@ -50,15 +50,15 @@ final class PageFile {
         this.plain = content;
         this.compressed = gzip(content);
         // The ETag is weak (RFC 9110 8.8.1) because it covers both the plain and the compressed representation.
-        this.tag = "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(sha256(content), TAG_OCTETS)) + "\"";
+        this.tag = "W/\"" + HexFormat.of().formatHex(Arrays.copyOf(sha256(content), ETAG_BYTES)) + "\"";
     }
 
     HttpAnswer answer(HttpRequest request) {
         String known = request.header(HttpHeaderNames.IF_NONE_MATCH);
         if (known != null && (known.trim().equals("*") || known.contains(tag.substring(2)))) {
-            return head(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED));
+            return withCacheHeaders(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED));
         }
-        return whole(request, POLICY);
+        return fullResponse(request, POLICY);
     }
 
     /**
@@ -68,7 +68,7 @@ final class PageFile {
      * @param others additional {@code connect-src} sources, such as {@code wss://xmpp2.example.com:8443}
      */
     HttpAnswer answer(HttpRequest request, List<String> others) {
-        return whole(
+        return fullResponse(
                 request,
                 POLICY.replace(
                         CONNECT,
@@ -78,9 +78,9 @@ final class PageFile {
                                         others.stream().map(each -> " " + each).toList())));
     }
 
-    private HttpAnswer whole(HttpRequest request, String policy) {
-        boolean packed = takesGzip(request.header(HttpHeaderNames.ACCEPT_ENCODING));
-        HttpAnswer answer = head(HttpAnswer.of(HttpResponseStatus.OK, type, packed ? compressed : plain))
+    private HttpAnswer fullResponse(HttpRequest request, String policy) {
+        boolean packed = acceptsGzip(request.header(HttpHeaderNames.ACCEPT_ENCODING));
+        HttpAnswer answer = withCacheHeaders(HttpAnswer.of(HttpResponseStatus.OK, type, packed ? compressed : plain))
                 .with("content-security-policy", policy)
                 .with("referrer-policy", "no-referrer")
                 .with("cross-origin-opener-policy", "same-origin");
@@ -88,13 +88,13 @@ final class PageFile {
     }
 
     /** Makes browsers revalidate on every use, so that they never mix old and new files after an upgrade. */
-    private HttpAnswer head(HttpAnswer answer) {
+    private HttpAnswer withCacheHeaders(HttpAnswer answer) {
         return answer.with(HttpHeaderNames.ETAG, tag)
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-cache")
                 .with(HttpHeaderNames.VARY, "accept-encoding");
     }
 
-    private static boolean takesGzip(@Nullable String accepted) {
+    private static boolean acceptsGzip(@Nullable String accepted) {
         return accepted != null
                 && accepted.contains("gzip")
                 && !NO_GZIP.matcher(accepted).find();

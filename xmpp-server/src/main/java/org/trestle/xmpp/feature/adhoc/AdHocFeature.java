@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
-import org.trestle.xmpp.feature.DescribedNode;
-import org.trestle.xmpp.feature.Description;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.DiscoNodeProvider;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -39,7 +39,7 @@ public final class AdHocFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        CommandSessions sessions = new CommandSessions(context.site());
+        CommandSessions sessions = new CommandSessions(context.services());
         context.disco(AdHocStep.COMMANDS, Scope.SERVER);
         context.discovery().nodes(new Nodes(context));
         context.iq(
@@ -49,11 +49,11 @@ public final class AdHocFeature implements Feature {
     private static void run(FeatureContext context, CommandSessions sessions, IqRequest request) {
         AdHocCommand command =
                 commands(context).get(String.valueOf(request.element().attribute("node")));
-        Jid asker = request.iq().from();
-        if (command == null || asker == null) {
+        Jid requester = request.iq().from();
+        if (command == null || requester == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is no such command"));
         } else {
-            new CommandRun(sessions, request, asker, command).run();
+            new CommandRequestHandler(sessions, request, requester, command).run();
         }
     }
 
@@ -64,33 +64,33 @@ public final class AdHocFeature implements Feature {
     }
 
     /** Provides the node that lists the commands, and one node for each command (XEP-0050 2.1 to 2.3). */
-    private record Nodes(FeatureContext context) implements DescribedNode {
+    private record Nodes(FeatureContext context) implements DiscoNodeProvider {
         @Override
-        public @Nullable Description description(String node, IqRequest request) {
+        public @Nullable DiscoInfo description(String node, IqRequest request) {
             if (node.equals(AdHocStep.COMMANDS)) {
-                return new Description(
-                        new Description.Identity("automation", "command-list", "Commands"),
+                return new DiscoInfo(
+                        new DiscoInfo.Identity("automation", "command-list", "Commands"),
                         Set.of(AdHocStep.COMMANDS, "http://jabber.org/protocol/disco#items"));
             }
             AdHocCommand command = visible(node, request);
             return command == null
                     ? null
-                    : new Description(
-                            new Description.Identity("automation", "command-node", command.title()),
+                    : new DiscoInfo(
+                            new DiscoInfo.Identity("automation", "command-node", command.title()),
                             Set.of(AdHocStep.COMMANDS, DataForm.NAMESPACE));
         }
 
         @Override
-        public @Nullable List<Description.Item> items(String node, IqRequest request) {
+        public @Nullable List<DiscoInfo.Item> items(String node, IqRequest request) {
             if (!node.equals(AdHocStep.COMMANDS)) {
                 return visible(node, request) == null ? null : List.of();
             }
             Jid server = request.iq().to();
-            Jid asker = request.iq().from();
-            List<Description.Item> items = new ArrayList<>();
+            Jid requester = request.iq().from();
+            List<DiscoInfo.Item> items = new ArrayList<>();
             for (AdHocCommand command : context.commands()) {
-                if (server != null && asker != null && command.listed() && command.permits(asker)) {
-                    items.add(new Description.Item(server.toString(), command.node(), command.title()));
+                if (server != null && requester != null && command.listed() && command.permits(requester)) {
+                    items.add(new DiscoInfo.Item(server.toString(), command.node(), command.title()));
                 }
             }
             return items;
@@ -98,8 +98,10 @@ public final class AdHocFeature implements Feature {
 
         private @Nullable AdHocCommand visible(String node, IqRequest request) {
             AdHocCommand command = commands(context).get(node);
-            Jid asker = request.iq().from();
-            return command != null && asker != null && command.listed() && command.permits(asker) ? command : null;
+            Jid requester = request.iq().from();
+            return command != null && requester != null && command.listed() && command.permits(requester)
+                    ? command
+                    : null;
         }
     }
 }

@@ -8,30 +8,30 @@ import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep.Question;
 import org.trestle.xmpp.jid.Jid;
 
-/** One execution of a command by one JID. Only the thread that has called {@link #take} may execute a step. */
+/** One execution of a command by one JID. Only the thread that has called {@link #tryAcquire} may execute a step. */
 final class CommandSession {
     final String id;
-    final Jid asker;
+    final Jid requester;
     final AdHocCommand command;
     private final Deque<Question> asked = new ArrayDeque<>();
-    private final AtomicBoolean taken = new AtomicBoolean();
+    private final AtomicBoolean busy = new AtomicBoolean();
     private volatile long touched;
 
-    CommandSession(String id, Jid asker, AdHocCommand command, long now) {
+    CommandSession(String id, Jid requester, AdHocCommand command, long now) {
         this.id = id;
-        this.asker = asker;
+        this.requester = requester;
         this.command = command;
         this.touched = now;
     }
 
     /** Starts a step. Returns false if another step is in progress. */
-    boolean take() {
-        return taken.compareAndSet(false, true);
+    boolean tryAcquire() {
+        return busy.compareAndSet(false, true);
     }
 
     void release(long now) {
         touched = now;
-        taken.set(false);
+        busy.set(false);
     }
 
     /** Returns the monotonic time of the last step. */

@@ -11,46 +11,46 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.AdHocCommand;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.Jid;
 
 /** The command sessions that are waiting for their next step. Thread-safe. */
 final class CommandSessions {
     /** How long a session waits for its next step. */
-    static final Duration LIFE = Duration.ofMinutes(10);
+    static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
     /** The maximum number of sessions per JID. A new session evicts the oldest. */
-    static final int PER_ASKER = 16;
+    static final int MAX_PER_REQUESTER = 16;
 
     /** The maximum number of sessions on one node. Further ones are refused. */
-    static final int LIMIT = 2_000;
+    static final int MAX_SESSIONS = 2_000;
 
     private static final int RANDOM_BYTES = 12;
 
     private final Map<String, CommandSession> open = new ConcurrentHashMap<>();
     private final AtomicLong issued = new AtomicLong();
     private final SecureRandom random = new SecureRandom();
-    private final FeatureSite site;
+    private final FeatureServices site;
     private final Counter full;
 
-    CommandSessions(FeatureSite site) {
+    CommandSessions(FeatureServices site) {
         this.site = site;
         this.full = site.registry().counter("xmpp.commands.refused", "why", "limit");
     }
 
     /** Opens a session, or returns null if the node's limit is reached. */
     @Nullable
-    CommandSession open(Jid asker, AdHocCommand command) {
+    CommandSession open(Jid requester, AdHocCommand command) {
         List<CommandSession> own = open.values().stream()
-                .filter(session -> session.asker.equals(asker))
+                .filter(session -> session.requester.equals(requester))
                 .sorted(Comparator.comparingLong(CommandSession::touched))
                 .toList();
-        if (own.size() >= PER_ASKER) {
+        if (own.size() >= MAX_PER_REQUESTER) {
             open.remove(own.get(0).id);
         }
-        if (open.size() >= LIMIT) {
+        if (open.size() >= MAX_SESSIONS) {
             removeOld();
-            if (open.size() >= LIMIT) {
+            if (open.size() >= MAX_SESSIONS) {
                 full.increment();
                 return null;
             }
@@ -58,20 +58,20 @@ final class CommandSessions {
         byte[] secret = new byte[RANDOM_BYTES];
         random.nextBytes(secret);
         String id = issued.incrementAndGet() + "-" + HexFormat.of().formatHex(secret);
-        CommandSession session = new CommandSession(id, asker, command, now());
+        CommandSession session = new CommandSession(id, requester, command, now());
         open.put(id, session);
         return session;
     }
 
     /** Returns the session with this ID if it belongs to the requester and the command and has not expired. */
     @Nullable
-    CommandSession find(String id, Jid asker, AdHocCommand command) {
+    CommandSession find(String id, Jid requester, AdHocCommand command) {
         CommandSession session = open.get(id);
-        if (session != null && now() - session.touched() >= LIFE.toNanos()) {
+        if (session != null && now() - session.touched() >= IDLE_TIMEOUT.toNanos()) {
             open.remove(id);
             return null;
         }
-        return session != null && session.asker.equals(asker) && session.command == command ? session : null;
+        return session != null && session.requester.equals(requester) && session.command == command ? session : null;
     }
 
     /** Returns whether the ID looks like one that this node issued earlier. */
@@ -92,7 +92,7 @@ final class CommandSessions {
     }
 
     private void removeOld() {
-        long oldest = now() - LIFE.toNanos();
+        long oldest = now() - IDLE_TIMEOUT.toNanos();
         open.values().removeIf(session -> session.touched() <= oldest);
     }
 

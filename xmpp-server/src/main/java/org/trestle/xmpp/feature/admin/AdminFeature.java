@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.admin;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 
 /**
  * Implements XEP-0133 for administrators and for call bridges that have been granted it. The commands to restart or
@@ -19,13 +19,13 @@ public final class AdminFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureSite site = context.site();
-        Rights rights = new Rights(site);
-        new AccountCommands(site, rights).all().forEach(context::command);
-        new UserFacts(context, rights).all().forEach(context::command);
-        new OverviewCommands(site, rights).all().forEach(context::command);
+        FeatureServices site = context.services();
+        AdminRights rights = new AdminRights(site);
+        new AccountAdminCommands(site, rights).all().forEach(context::command);
+        new UserInfoCommands(context, rights).all().forEach(context::command);
+        new UserListCommands(site, rights).all().forEach(context::command);
         new NoticeCommands(context, rights).all().forEach(context::command);
         new ServerCommands(site, rights).all().forEach(context::command);
-        context.untilClosed(site.cluster().directory().listen(new Welcomes(context)));
+        context.untilClosed(site.cluster().directory().listen(new WelcomeMessageSender(context)));
     }
 }

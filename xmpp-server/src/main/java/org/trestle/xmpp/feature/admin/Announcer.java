@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.accounts.Account;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
@@ -20,14 +20,14 @@ import org.trestle.xmpp.xml.Namespaces;
  */
 final class Announcer {
     /** The number of recipients per event loop task, which bounds the delay for other connections on that loop. */
-    static final int TURN = 100;
+    static final int BATCH_SIZE = 100;
 
     private final FeatureContext context;
-    private final FeatureSite site;
+    private final FeatureServices site;
 
     Announcer(FeatureContext context) {
         this.context = context;
-        this.site = context.site();
+        this.site = context.services();
     }
 
     /** Completes with the number of accounts once the message has been routed to all of them. */
@@ -39,12 +39,12 @@ final class Announcer {
                         .toList())
                 .thenCompose(online -> {
                     CompletableFuture<Integer> done = new CompletableFuture<>();
-                    turn(online.iterator(), online.size(), text, done);
+                    sendBatch(online.iterator(), online.size(), text, done);
                     return done;
                 });
     }
 
-    private void turn(Iterator<BareJid> left, int all, String text, CompletableFuture<Integer> done) {
+    private void sendBatch(Iterator<BareJid> left, int all, String text, CompletableFuture<Integer> done) {
         List<Endpoint> here = List.copyOf(site.endpoints().all());
         if (!left.hasNext() || here.isEmpty()) {
             done.complete(all);
@@ -52,12 +52,12 @@ final class Announcer {
         }
         here.get(0).loop().execute(() -> {
             Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
-            for (int i = 0; i < TURN && left.hasNext(); i++) {
+            for (int i = 0; i < BATCH_SIZE && left.hasNext(); i++) {
                 BareJid account = left.next();
-                context.switchboard()
+                context.router()
                         .route(Message.of(Message.Type.HEADLINE, Jid.of(account.domain()), account, body), null);
             }
-            turn(left, all, text, done);
+            sendBatch(left, all, text, done);
         });
     }
 }

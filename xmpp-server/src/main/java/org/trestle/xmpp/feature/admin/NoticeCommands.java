@@ -14,14 +14,14 @@ import org.trestle.xmpp.session.Setting;
 /** The commands for announcements, the message of the day and the welcome message (XEP-0133 4.23 to 4.28). */
 final class NoticeCommands {
     /** The maximum length of a text in characters. */
-    private static final int MOST = 2_000;
+    private static final int MAX_TEXT_CHARS = 2_000;
 
     private final Tables tables;
     private final Announcer announcer;
     private final Predicate<Jid> managers;
 
-    NoticeCommands(FeatureContext context, Rights rights) {
-        this.tables = context.site().cluster().tables();
+    NoticeCommands(FeatureContext context, AdminRights rights) {
+        this.tables = context.services().cluster().tables();
         this.announcer = new Announcer(context);
         this.managers = rights::manager;
     }
@@ -64,20 +64,20 @@ final class NoticeCommands {
                 title,
                 setting.name(),
                 now == null ? List.of() : now.lines().toList(),
-                text -> Asked.reported(setting.set(tables, text).thenCompose(done -> AdHocStep.done(null))));
+                text -> AdminForms.reported(setting.set(tables, text).thenCompose(done -> AdHocStep.done(null))));
     }
 
     private CompletionStage<AdHocStep> without(Setting<String> setting) {
-        return Asked.reported(setting.set(tables, null).thenCompose(done -> AdHocStep.done(null)));
+        return AdminForms.reported(setting.set(tables, null).thenCompose(done -> AdHocStep.done(null)));
     }
 
     private static CompletionStage<AdHocStep> text(
             String title, String var, List<String> now, Function<String, CompletionStage<AdHocStep>> then) {
         Field field = new Field(var, Field.Kind.TEXT_MULTI, "The text", true, now, List.of());
-        return Asked.form(title, "At most " + MOST + " characters.", List.of(field), form -> {
+        return AdminForms.form(title, "At most " + MAX_TEXT_CHARS + " characters.", List.of(field), form -> {
             String text = String.join("\n", form.values(var));
-            return text.length() > MOST
-                    ? AdHocStep.badPayload("the text has " + text.length() + " characters, more than " + MOST)
+            return text.length() > MAX_TEXT_CHARS
+                    ? AdHocStep.badPayload("the text has " + text.length() + " characters, more than " + MAX_TEXT_CHARS)
                     : then.apply(text);
         });
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.accounts.Account;
 import org.trestle.xmpp.feature.AdHocStep;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -18,10 +18,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * bridge cannot promote itself. The unsupported commands name an alternative.
  */
 final class ServerCommands {
-    private final FeatureSite site;
-    private final Rights rights;
+    private final FeatureServices site;
+    private final AdminRights rights;
 
-    ServerCommands(FeatureSite site, Rights rights) {
+    ServerCommands(FeatureServices site, AdminRights rights) {
         this.site = site;
         this.rights = rights;
     }
@@ -59,7 +59,7 @@ final class ServerCommands {
         return CompletableFuture.supplyAsync(this::now).thenCompose(now -> {
             Field field = new Field(
                     "adminjids", Field.Kind.JID_MULTI, "The addresses of the administrators", true, now, List.of());
-            return Asked.form(
+            return AdminForms.form(
                     "Editing the Administrators",
                     "Accounts that are not in this list lose their administrator rights.",
                     List.of(field),
@@ -70,14 +70,14 @@ final class ServerCommands {
     private CompletionStage<AdHocStep> changed(List<String> wanted) {
         Set<String> jids = new LinkedHashSet<>();
         for (String text : wanted) {
-            String jid = Asked.account(text);
+            String jid = AdminForms.account(text);
             if (jid == null || !site.accounts().exists(jid)) {
-                return AdHocStep.badPayload("there is no account " + Asked.shortened(text));
+                return AdHocStep.badPayload("there is no account " + AdminForms.shortened(text));
             }
             jids.add(jid);
         }
-        if (jids.size() > Asked.MOST_JIDS) {
-            return AdHocStep.badPayload("at most " + Asked.MOST_JIDS + " administrators");
+        if (jids.size() > AdminForms.MAX_JIDS) {
+            return AdHocStep.badPayload("at most " + AdminForms.MAX_JIDS + " administrators");
         }
         return CompletableFuture.supplyAsync(this::now).thenCompose(now -> {
             CompletionStage<Void> all = CompletableFuture.completedFuture(null);
@@ -91,7 +91,7 @@ final class ServerCommands {
                     all = all.thenCompose(done -> site.accounts().admin(jid, false));
                 }
             }
-            return Asked.reported(all.thenCompose(done -> AdHocStep.done(null)));
+            return AdminForms.reported(all.thenCompose(done -> AdHocStep.done(null)));
         });
     }
 }

@@ -19,10 +19,10 @@ import org.trestle.xmpp.jid.Jid;
  */
 record BlockList(Set<Jid> jids, boolean hasDomains, long version) {
     /** The maximum number of JIDs that one account may block. */
-    static final int MOST = 1_000;
+    static final int MAX_JIDS = 1_000;
 
     /** The maximum size of a list in bytes, because JIDs can be long. */
-    static final int MOST_BYTES = 128 * 1024;
+    static final int MAX_BYTES = 128 * 1024;
 
     static final BlockList EMPTY = new BlockList(Set.of(), false, Change.ABSENT);
 
@@ -56,7 +56,7 @@ record BlockList(Set<Jid> jids, boolean hasDomains, long version) {
     }
 
     boolean fits() {
-        return jids.size() <= MOST && encode().length <= MOST_BYTES;
+        return jids.size() <= MAX_JIDS && encode().length <= MAX_BYTES;
     }
 
     BlockList with(Set<Jid> more) {

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Turns;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Unwritten;
+import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -22,11 +22,11 @@ final class BlockListWriter {
     /** A change is retried when another node has changed the same list first. */
     private static final int MAX_ATTEMPTS = 10;
 
-    private final FeatureSite site;
+    private final FeatureServices site;
     private final Tables tables;
-    private final Turns turns = new Turns();
+    private final AccountTaskQueue turns = new AccountTaskQueue();
 
-    BlockListWriter(FeatureSite site) {
+    BlockListWriter(FeatureServices site) {
         this.site = site;
         this.tables = site.cluster().tables();
     }
@@ -39,7 +39,7 @@ final class BlockListWriter {
             return;
         }
         sender.hold(request);
-        sender.until(turns.take(sender.address().bareJid(), () -> attempt(sender, request, edit, 1))
+        sender.deferAckUntil(turns.submit(sender.address().bareJid(), () -> attempt(sender, request, edit, 1))
                 .whenComplete((done, failed) -> {
                     sender.release(request);
                     if (failed != null && !sender.willResend()) {
@@ -60,14 +60,14 @@ final class BlockListWriter {
     private CompletionStage<Void> attempt(
             ClientSession sender, IqRequest request, UnaryOperator<BlockList> edit, int number) {
         BareJid account = sender.address().bareJid();
-        BlockList old = BlockList.of(tables.get(BlockLists.TABLE, account.toString()));
+        BlockList old = BlockList.of(tables.get(BlockListCache.TABLE, account.toString()));
         BlockList list = edit.apply(old);
         if (list.jids().equals(old.jids())) {
             request.answer();
         } else if (!list.fits() && list.jids().size() > old.jids().size()) {
             request.refuse(StanzaError.of(
                     Condition.POLICY_VIOLATION,
-                    "an account can block " + BlockList.MOST + " addresses of " + BlockList.MOST_BYTES / 1024
+                    "an account can block " + BlockList.MAX_JIDS + " addresses of " + BlockList.MAX_BYTES / 1024
                             + " KiB together; unblock some first"));
         } else {
             return sender.commit(tables, change(account, old, list)).thenCompose(outcome -> {
@@ -87,14 +87,14 @@ final class BlockListWriter {
     private static Change change(BareJid account, BlockList old, BlockList list) {
         return list.isEmpty()
                 ? Change.of()
-                        .delete(BlockLists.TABLE, account.toString(), old.version())
+                        .delete(BlockListCache.TABLE, account.toString(), old.version())
                         .build()
                 : Change.of()
-                        .put(BlockLists.TABLE, account.toString(), list.encode(), old.version())
+                        .put(BlockListCache.TABLE, account.toString(), list.encode(), old.version())
                         .build();
     }
 
     private static StanzaError unwritten(@Nullable Throwable failed) {
-        return Unwritten.error(failed, "the cluster did not answer; try again");
+        return CommitErrors.error(failed, "the cluster did not answer; try again");
     }
 }

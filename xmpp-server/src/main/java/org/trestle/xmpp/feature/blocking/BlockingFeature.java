@@ -29,20 +29,20 @@ public final class BlockingFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        Tables tables = context.site().cluster().tables();
-        BlockLists lists = new BlockLists(tables);
-        BlockPushes pushes = new BlockPushes(context);
-        context.untilClosed(lists.follow(pushes));
-        context.route().screen(lists);
-        BlockListWriter writer = new BlockListWriter(context.site());
+        Tables tables = context.services().cluster().tables();
+        BlockListCache lists = new BlockListCache(tables);
+        BlockListNotifier pushes = new BlockListNotifier(context);
+        context.untilClosed(lists.watch(pushes));
+        context.route().filter(lists);
+        BlockListWriter writer = new BlockListWriter(context.services());
         context.disco(NAMESPACE, Scope.SERVER);
         context.iq(Iq.Type.GET, "blocklist", NAMESPACE, Scope.ACCOUNT, request -> {
-            pushes.wanted(request.iq().from());
+            pushes.subscribe(request.iq().from());
             request.answer(items(
                     "blocklist",
                     account(request) == null ? Set.of() : list(tables, request).jids()));
         });
-        IqHandler block = new AccountsOnly(context.site().accounts(), request -> block(writer, request));
+        IqHandler block = new AccountsOnly(context.services().accounts(), request -> block(writer, request));
         context.iq(Iq.Type.SET, "block", NAMESPACE, Scope.ACCOUNT, block);
         context.iq(Iq.Type.SET, "unblock", NAMESPACE, Scope.ACCOUNT, request -> unblock(writer, request));
     }
@@ -64,7 +64,7 @@ public final class BlockingFeature implements Feature {
 
     private static BlockList list(Tables tables, IqRequest request) {
         BareJid account = account(request);
-        return account == null ? BlockList.EMPTY : BlockList.of(tables.get(BlockLists.TABLE, account.toString()));
+        return account == null ? BlockList.EMPTY : BlockList.of(tables.get(BlockListCache.TABLE, account.toString()));
     }
 
     private static void block(BlockListWriter writer, IqRequest request) {

@@ -3,9 +3,9 @@ package org.trestle.xmpp.feature.caps;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.DescribedNode;
-import org.trestle.xmpp.feature.Description;
-import org.trestle.xmpp.feature.Discovery;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.DiscoNodeProvider;
+import org.trestle.xmpp.feature.DiscoRegistry;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -26,7 +26,7 @@ public final class CapsFeature implements Feature {
     /**
      * Caches the latest hash. The information rarely changes, mainly when the operator changes the contact addresses.
      */
-    private record Hashed(Description description, String ver) {}
+    private record Hashed(DiscoInfo description, String ver) {}
 
     @Override
     public FeatureInfo info() {
@@ -44,29 +44,29 @@ public final class CapsFeature implements Feature {
                         .attribute("node", NODE)
                         .attribute("ver", ver.get())
                         .build());
-        context.discovery().nodes(new DescribedNode() {
+        context.discovery().nodes(new DiscoNodeProvider() {
             @Override
-            public @Nullable Description description(String node, IqRequest request) {
+            public @Nullable DiscoInfo description(String node, IqRequest request) {
                 return node.equals(NODE + "#" + ver.get()) ? context.discovery().server() : null;
             }
 
             @Override
-            public @Nullable List<Description.Item> items(String node, IqRequest request) {
+            public @Nullable List<DiscoInfo.Item> items(String node, IqRequest request) {
                 return node.equals(NODE + "#" + ver.get()) ? List.of() : null;
             }
         });
     }
 
-    private static Supplier<String> hashed(Discovery discovery) {
+    private static Supplier<String> hashed(DiscoRegistry discovery) {
         return new Supplier<>() {
             private volatile @Nullable Hashed last;
 
             @Override
             public String get() {
-                Description now = discovery.server();
+                DiscoInfo now = discovery.server();
                 Hashed known = last;
                 if (known == null || !known.description.equals(now)) {
-                    known = new Hashed(now, Verification.of(now));
+                    known = new Hashed(now, CapsVerificationString.of(now));
                     last = known;
                 }
                 return known.ver;

@@ -5,7 +5,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.FullJid;
@@ -30,21 +30,31 @@ public final class CarbonsFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         context.disco(NAMESPACE, Scope.SERVER);
-        context.iq(Iq.Type.SET, "enable", NAMESPACE, Scope.ACCOUNT, request -> wanted(context.site(), request, true));
-        context.iq(Iq.Type.SET, "disable", NAMESPACE, Scope.ACCOUNT, request -> wanted(context.site(), request, false));
+        context.iq(
+                Iq.Type.SET,
+                "enable",
+                NAMESPACE,
+                Scope.ACCOUNT,
+                request -> setEnabled(context.services(), request, true));
+        context.iq(
+                Iq.Type.SET,
+                "disable",
+                NAMESPACE,
+                Scope.ACCOUNT,
+                request -> setEnabled(context.services(), request, false));
         context.route()
-                .copies((message, direction) ->
+                .carbons((message, direction) ->
                         CarbonRules.isEligible(message, direction) ? CarbonCopy.of(message, direction) : null);
     }
 
     /** Requesting the state that is already set is not an error. */
-    private static void wanted(FeatureSite site, IqRequest request, boolean on) {
+    private static void setEnabled(FeatureServices site, IqRequest request, boolean on) {
         ClientSession session = session(site, request.iq().from());
         if (session == null) {
             request.refuse(StanzaError.of(StanzaError.Condition.NOT_ALLOWED));
             return;
         }
-        session.copies(on).whenComplete((done, failed) -> {
+        session.setCarbons(on).whenComplete((done, failed) -> {
             if (failed == null) {
                 request.answer();
             } else {
@@ -54,7 +64,7 @@ public final class CarbonsFeature implements Feature {
         });
     }
 
-    private static @Nullable ClientSession session(FeatureSite site, @Nullable Jid jid) {
+    private static @Nullable ClientSession session(FeatureServices site, @Nullable Jid jid) {
         if (!(jid instanceof FullJid full)) {
             return null;
         }

@@ -29,7 +29,7 @@ public final class ContactFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        Tables tables = context.site().cluster().tables();
+        Tables tables = context.services().cluster().tables();
         context.discovery().form(() -> addresses(tables));
     }
 

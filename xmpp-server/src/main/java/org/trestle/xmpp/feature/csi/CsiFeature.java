@@ -21,13 +21,13 @@ public final class CsiFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         Element feature = Element.of("csi", NAMESPACE).build();
-        Counter saved = context.site().registry().counter("xmpp.csi.saved");
+        Counter saved = context.services().registry().counter("xmpp.csi.saved");
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> feature);
         context.nonza("inactive", NAMESPACE, session -> {
-            if (!session.hasQueue()) {
-                session.queue(new WaitingPresence(session.address(), saved));
+            if (!session.hasCsiQueue()) {
+                session.setCsiQueue(new InactiveClientQueue(session.address(), saved));
             }
         });
-        context.nonza("active", NAMESPACE, session -> session.queue(null));
+        context.nonza("active", NAMESPACE, session -> session.setCsiQueue(null));
     }
 }

@@ -6,7 +6,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
-import org.trestle.xmpp.feature.Description;
+import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -26,7 +26,7 @@ import org.trestle.xmpp.xml.Element;
  * presence can query. Others cannot even learn whether the account exists.
  */
 public final class DiscoFeature implements Feature {
-    static final String INFO = Description.INFO;
+    static final String INFO = DiscoInfo.INFO;
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
     @Override
@@ -42,8 +42,8 @@ public final class DiscoFeature implements Feature {
     @Override
     public void install(FeatureContext context) {
         context.discovery()
-                .identity(new Description.Identity(
-                        "server", "im", context.product().name()));
+                .identity(
+                        new DiscoInfo.Identity("server", "im", context.product().name()));
         context.discovery().items(domain -> components(context));
         context.iq(Iq.Type.GET, "query", INFO, Scope.SERVER, request -> serverInfo(context, request));
         context.iq(Iq.Type.GET, "query", ITEMS, Scope.SERVER, request -> serverItems(context, request));
@@ -57,9 +57,9 @@ public final class DiscoFeature implements Feature {
         }
     }
 
-    private static List<Description.Item> components(FeatureContext context) {
+    private static List<DiscoInfo.Item> components(FeatureContext context) {
         return context.components().get().stream()
-                .map(domain -> new Description.Item(domain, null, null))
+                .map(domain -> new DiscoInfo.Item(domain, null, null))
                 .toList();
     }
 
@@ -77,9 +77,9 @@ public final class DiscoFeature implements Feature {
     private static void serverItems(FeatureContext context, IqRequest request) {
         String node = node(request);
         Jid to = request.iq().to();
-        List<Description.Item> items = node == null
+        List<DiscoInfo.Item> items = node == null
                 ? context.discovery().serverItems(to == null ? "" : to.domain())
-                : context.discovery().<List<Description.Item>>ask(nodes -> nodes.items(node, request));
+                : context.discovery().<List<DiscoInfo.Item>>ask(nodes -> nodes.items(node, request));
         if (items == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
         } else {
@@ -89,12 +89,12 @@ public final class DiscoFeature implements Feature {
 
     private static void accountInfo(FeatureContext context, IqRequest request) {
         Jid account = request.iq().to();
-        String type = accountType(context.site().accounts(), String.valueOf(account));
+        String type = accountType(context.services().accounts(), String.valueOf(account));
         answer(
                 request,
                 null,
-                new Description(
-                        List.of(new Description.Identity("account", type, null)),
+                new DiscoInfo(
+                        List.of(new DiscoInfo.Identity("account", type, null)),
                         new TreeSet<>(context.discovery().features(Scope.ACCOUNT)),
                         List.of()));
     }
@@ -109,18 +109,18 @@ public final class DiscoFeature implements Feature {
 
     private static void accountItems(FeatureContext context, IqRequest request) {
         Jid account = request.iq().to();
-        List<Description.Item> items = new ArrayList<>();
+        List<DiscoInfo.Item> items = new ArrayList<>();
         if (account != null) {
-            for (Binding binding : context.site().cluster().directory().bindings(account.toString())) {
+            for (Binding binding : context.services().cluster().directory().bindings(account.toString())) {
                 if (Availability.isAvailable(binding)) {
-                    items.add(new Description.Item(account + "/" + binding.resource(), null, null));
+                    items.add(new DiscoInfo.Item(account + "/" + binding.resource(), null, null));
                 }
             }
         }
         answer(request, null, items);
     }
 
-    private static void answer(IqRequest request, @Nullable String node, @Nullable Description description) {
+    private static void answer(IqRequest request, @Nullable String node, @Nullable DiscoInfo description) {
         if (description == null) {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
             return;
@@ -128,9 +128,9 @@ public final class DiscoFeature implements Feature {
         request.answer(description.query(node));
     }
 
-    private static void answer(IqRequest request, @Nullable String node, List<Description.Item> items) {
+    private static void answer(IqRequest request, @Nullable String node, List<DiscoInfo.Item> items) {
         Element.Builder query = Element.of("query", ITEMS).attribute("node", node);
-        for (Description.Item item : items) {
+        for (DiscoInfo.Item item : items) {
             query.child(Element.of("item", ITEMS)
                     .attribute("jid", item.jid())
                     .attribute("node", item.node())

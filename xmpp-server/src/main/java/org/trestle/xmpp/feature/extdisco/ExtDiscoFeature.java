@@ -29,7 +29,7 @@ public final class ExtDiscoFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        ExternalServices services = context.site().services();
+        ExternalServices services = context.services().services();
         ServicesPush push = new ServicesPush(context, services);
         context.untilClosed(services.onChange(push::changed));
         context.disco(NAMESPACE, Scope.SERVER);
@@ -55,7 +55,7 @@ public final class ExtDiscoFeature implements Feature {
     }
 
     private static boolean isAccount(FeatureContext context, Jid from) {
-        return from.local() != null && context.site().domains().test(from.domain());
+        return from.local() != null && context.services().domains().test(from.domain());
     }
 
     private static boolean isComponent(FeatureContext context, Jid from) {
@@ -68,7 +68,7 @@ public final class ExtDiscoFeature implements Feature {
         var logins = services.logins(name(request));
         for (Service service : services.services()) {
             if (type == null || type.equals(service.type())) {
-                list.child(Services.element(service, logins.of(service), null));
+                list.child(ServiceElements.element(service, logins.of(service), null));
             }
         }
         push.asked(request.iq(), type);
@@ -99,7 +99,7 @@ public final class ExtDiscoFeature implements Feature {
             return;
         }
         Element.Builder answer = Element.of("credentials", NAMESPACE);
-        matching.forEach(service -> answer.child(Services.element(service, logins.of(service), null)));
+        matching.forEach(service -> answer.child(ServiceElements.element(service, logins.of(service), null)));
         request.answer(answer.build());
     }
 

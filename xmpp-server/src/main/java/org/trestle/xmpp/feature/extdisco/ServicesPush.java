@@ -28,12 +28,12 @@ import org.trestle.xmpp.xml.Element;
  */
 final class ServicesPush {
     /** Changes within this time are combined into one push. */
-    static final Duration TOGETHER = Duration.ofMillis(200);
+    static final Duration COALESCE_DELAY = Duration.ofMillis(200);
 
     /** The number of recipients per batch, and the delay between batches. */
-    static final int PORTION = 200;
+    static final int BATCH_SIZE = 200;
 
-    private static final Duration BETWEEN = Duration.ofMillis(20);
+    private static final Duration BATCH_DELAY = Duration.ofMillis(20);
 
     /** How many requesters are remembered beyond the number of connections until the next cleanup. */
     private static final int SPARE = 1000;
@@ -43,10 +43,10 @@ final class ServicesPush {
 
     private final FeatureContext context;
     private final ExternalServices services;
-    private final Map<Jid, Asked> askers = new ConcurrentHashMap<>();
+    private final Map<Jid, Subscriber> subscribers = new ConcurrentHashMap<>();
     private final AtomicBoolean pending = new AtomicBoolean();
     private final AtomicLong pushes = new AtomicLong();
-    private volatile Set<Service> told;
+    private volatile Set<Service> announced;
 
     /**
      * A requester that receives pushes.
@@ -54,92 +54,99 @@ final class ServicesPush {
      * @param server the address that it queried, which is the sender of the push
      * @param type the requested type of service, or null for all types
      */
-    private record Asked(Jid asker, Jid server, @Nullable String type) {}
+    private record Subscriber(
+            Jid requester, Jid server, @Nullable String type) {}
 
     /** The content of a push. */
-    private record News(List<Service> added, List<Service> deleted, List<Service> modified) {}
+    private record Changes(List<Service> added, List<Service> deleted, List<Service> modified) {}
 
     ServicesPush(FeatureContext context, ExternalServices services) {
         this.context = context;
         this.services = services;
-        this.told = new LinkedHashSet<>(services.services());
+        this.announced = new LinkedHashSet<>(services.services());
     }
 
     void asked(Iq request, @Nullable String type) {
-        Jid asker = request.from();
+        Jid requester = request.from();
         Jid server = request.to();
-        if (asker == null || server == null || (type != null && type.length() > MAX_TYPE_CHARS)) {
+        if (requester == null || server == null || (type != null && type.length() > MAX_TYPE_CHARS)) {
             return;
         }
-        if (askers.size() > context.site().endpoints().size() + SPARE) {
+        if (subscribers.size() > context.services().endpoints().size() + SPARE) {
             Set<Jid> connected = connected();
-            askers.keySet().removeIf(jid -> !isConnected(jid, connected));
+            subscribers.keySet().removeIf(jid -> !isConnected(jid, connected));
         }
-        if (askers.size() <= context.site().endpoints().size() + SPARE) {
-            askers.put(asker, new Asked(asker, server, type));
+        if (subscribers.size() <= context.services().endpoints().size() + SPARE) {
+            subscribers.put(requester, new Subscriber(requester, server, type));
         }
     }
 
     /** Thread-safe. */
     void changed() {
         if (pending.compareAndSet(false, true)) {
-            context.site().timers().after(TOGETHER, this::tell);
+            context.services().timers().after(COALESCE_DELAY, this::pushChanges);
         }
     }
 
-    private void tell() {
+    private void pushChanges() {
         pending.set(false);
         List<Service> now = services.services();
-        Set<Service> before = told;
-        told = new LinkedHashSet<>(now);
+        Set<Service> before = announced;
+        announced = new LinkedHashSet<>(now);
         List<Service> added =
                 now.stream().filter(service -> !before.contains(service)).toList();
         List<Service> deleted =
-                before.stream().filter(service -> !told.contains(service)).toList();
+                before.stream().filter(service -> !announced.contains(service)).toList();
         boolean same = added.isEmpty() && deleted.isEmpty();
-        News news = new News(
-                added, deleted, same ? now.stream().filter(Services::restricted).toList() : List.of());
+        Changes changes = new Changes(
+                added,
+                deleted,
+                same ? now.stream().filter(ServiceElements::restricted).toList() : List.of());
         Set<Jid> connected = connected();
-        askers.keySet().removeIf(jid -> !isConnected(jid, connected));
-        portion(new ArrayDeque<>(askers.values()), news);
+        subscribers.keySet().removeIf(jid -> !isConnected(jid, connected));
+        pushBatch(new ArrayDeque<>(subscribers.values()), changes);
     }
 
-    private void portion(Deque<Asked> waiting, News news) {
-        for (int i = 0; i < PORTION && !waiting.isEmpty(); i++) {
-            push(waiting.remove(), news);
+    private void pushBatch(Deque<Subscriber> waiting, Changes changes) {
+        for (int i = 0; i < BATCH_SIZE && !waiting.isEmpty(); i++) {
+            push(waiting.remove(), changes);
         }
         if (!waiting.isEmpty()) {
-            context.site().timers().after(BETWEEN, () -> portion(waiting, news));
+            context.services().timers().after(BATCH_DELAY, () -> pushBatch(waiting, changes));
         }
     }
 
-    private void push(Asked asked, News news) {
-        var logins = services.logins(asked.asker().bare().toString());
+    private void push(Subscriber asked, Changes changes) {
+        var logins = services.logins(asked.requester().bare().toString());
         List<Element> elements = new ArrayList<>();
-        describe(elements, asked, news.added(), logins, "add");
-        describe(elements, asked, news.modified(), logins, "modify");
-        describe(elements, asked, news.deleted(), service -> null, "delete");
+        describe(elements, asked, changes.added(), logins, "add");
+        describe(elements, asked, changes.modified(), logins, "modify");
+        describe(elements, asked, changes.deleted(), service -> null, "delete");
         if (elements.isEmpty()) {
             return;
         }
         Element.Builder list = Element.of("services", ExtDiscoFeature.NAMESPACE).attribute("type", asked.type());
         elements.forEach(list::child);
         String id = "extdisco-" + pushes.incrementAndGet();
-        context.switchboard().route(Iq.of(Iq.Type.SET, asked.server(), asked.asker(), id, list.build()), null);
+        context.router().route(Iq.of(Iq.Type.SET, asked.server(), asked.requester(), id, list.build()), null);
     }
 
     private static void describe(
-            List<Element> into, Asked asked, List<Service> services, ExternalServices.Logins logins, String action) {
+            List<Element> into,
+            Subscriber asked,
+            List<Service> services,
+            ExternalServices.Logins logins,
+            String action) {
         for (Service service : services) {
             if (asked.type() == null || asked.type().equals(service.type())) {
-                into.add(Services.element(service, logins.of(service), action));
+                into.add(ServiceElements.element(service, logins.of(service), action));
             }
         }
     }
 
     private Set<Jid> connected() {
         Set<Jid> connected = new HashSet<>();
-        for (Endpoint endpoint : context.site().endpoints().all()) {
+        for (Endpoint endpoint : context.services().endpoints().all()) {
             connected.add(endpoint.address());
         }
         return connected;

@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * The rules of brewery rooms, in which video bridges and other service accounts report their status every few seconds.
  * Only the focus receives these reports.
  */
-record BreweryRules(Setup setup) implements RoomRules {
+record BreweryRules(JitsiInstallation setup) implements RoomRules {
 
     @Override
     public boolean areMeetings() {
@@ -19,15 +19,17 @@ record BreweryRules(Setup setup) implements RoomRules {
     }
 
     @Override
-    public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
-        return setup.isHelper(who)
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid who) {
+        return setup.isServiceAccount(who)
                 ? null
-                : StanzaError.of(Condition.FORBIDDEN, "only accounts of " + setup.helpers() + " may join this room");
+                : StanzaError.of(
+                        Condition.FORBIDDEN,
+                        "only accounts of " + setup.serviceAccountDomain() + " may join this room");
     }
 
     @Override
-    public boolean isHelper(Jid who) {
-        return setup.isHelper(who);
+    public boolean isServiceAccount(Jid who) {
+        return setup.isServiceAccount(who);
     }
 
     @Override

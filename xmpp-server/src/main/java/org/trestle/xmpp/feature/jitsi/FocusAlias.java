@@ -8,8 +8,8 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -30,19 +30,19 @@ final class FocusAlias implements DomainService {
     /**
      * The prefix added to the ID of a conference request while Jicofo handles it, so that the reply can be recognized.
      */
-    private static final String ASKED = "conference:";
+    private static final String REQUEST_ID_PREFIX = "conference:";
 
-    private final Setups setups;
+    private final JitsiInstallations setups;
     private final Directory directory;
-    private final Switchboard switchboard;
+    private final StanzaRouter router;
 
-    FocusAlias(Setups setups, Directory directory, Switchboard switchboard) {
+    FocusAlias(JitsiInstallations setups, Directory directory, StanzaRouter router) {
         this.setups = setups;
         this.directory = directory;
-        this.switchboard = switchboard;
+        this.router = router;
     }
 
-    private @Nullable Setup setup(String domain) {
+    private @Nullable JitsiInstallation setup(String domain) {
         return domain.startsWith(LABEL) ? setups.at(domain.substring(LABEL.length())) : null;
     }
 
@@ -52,23 +52,23 @@ final class FocusAlias implements DomainService {
     }
 
     @Override
-    public void take(Stanza stanza, Jid to, @Nullable Source source) {
-        Setup setup = setup(to.domain());
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        JitsiInstallation setup = setup(to.domain());
         Jid from = stanza.from();
         if (setup == null || from == null || stanza instanceof Presence) {
             return;
         }
         if (setup.isFocus(from) && to.resource() != null) {
-            answer(setup, stanza, to.resource(), source);
+            forwardToClient(setup, stanza, to.resource(), source);
         } else if (to.resource() == null) {
-            ask(setup, stanza, from, source);
+            forwardToFocus(setup, stanza, from, source);
         } else {
             refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus may send to this address"));
         }
     }
 
     /** Returns Jicofo's newest session, because a dead session may still be bound. */
-    private @Nullable Jid session(Setup setup) {
+    private @Nullable Jid session(JitsiInstallation setup) {
         List<Binding> all = directory.bindings(setup.focus().toString());
         Binding newest = null;
         for (Binding each : all) {
@@ -86,12 +86,12 @@ final class FocusAlias implements DomainService {
                 && Jitsi.FOCUS.equals(iq.content().firstNamespace());
     }
 
-    private void ask(Setup setup, Stanza stanza, Jid from, @Nullable Source source) {
+    private void forwardToFocus(JitsiInstallation setup, Stanza stanza, Jid from, @Nullable StanzaSource source) {
         Jid focus = session(setup);
         boolean conference = isConference(stanza);
         if (focus == null) {
             if (conference) {
-                switchboard.route(notReady(setup, (Iq) stanza), null);
+                router.route(notReady(setup, (Iq) stanza), null);
             } else {
                 refuse(stanza, StanzaError.of(Condition.SERVICE_UNAVAILABLE, "no focus is connected"));
             }
@@ -105,26 +105,27 @@ final class FocusAlias implements DomainService {
             return;
         }
         Stanza packed = stanza.withFrom(alias).withTo(focus);
-        switchboard.route(conference ? withId((Iq) packed, ASKED + ((Iq) packed).id()) : packed, source);
+        router.route(conference ? withId((Iq) packed, REQUEST_ID_PREFIX + ((Iq) packed).id()) : packed, source);
     }
 
-    private void answer(Setup setup, Stanza stanza, String whom, @Nullable Source source) {
-        if (!(Jid.parse(whom) instanceof FullJid client)) {
+    private void forwardToClient(
+            JitsiInstallation setup, Stanza stanza, String clientJid, @Nullable StanzaSource source) {
+        if (!(Jid.parse(clientJid) instanceof FullJid client)) {
             refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "the resource must be the full JID of a client"));
             return;
         }
         Stanza unpacked = stanza.withFrom(Jid.of(setup.alias())).withTo(client);
-        if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(ASKED)) {
-            Iq known = withId(iq, iq.id().substring(ASKED.length()));
-            switchboard.route(isGone(known) ? notReady(setup, known.withFrom(client)) : known, source);
+        if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(REQUEST_ID_PREFIX)) {
+            Iq known = withId(iq, iq.id().substring(REQUEST_ID_PREFIX.length()));
+            router.route(isGone(known) ? notReady(setup, known.withFrom(client)) : known, source);
         } else {
-            switchboard.route(unpacked, source);
+            router.route(unpacked, source);
         }
     }
 
     /** Returns whether the reply shows that Jicofo or its node failed while handling the request. */
-    private static boolean isGone(Iq answer) {
-        Element error = answer.child("error", Namespaces.CLIENT);
+    private static boolean isGone(Iq forwardToClient) {
+        Element error = forwardToClient.child("error", Namespaces.CLIENT);
         return error != null
                 && (error.child(Condition.RECIPIENT_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null
                         || error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null);
@@ -132,24 +133,24 @@ final class FocusAlias implements DomainService {
 
     /**
      * Returns a reply that makes the client retry after 1, 2 and 4 seconds, whereas an error would make it give up.
-     * {@code asked} is the client's request.
+     * {@code request} is the client's request.
      */
-    private static Iq notReady(Setup setup, Iq asked) {
+    private static Iq notReady(JitsiInstallation setup, Iq request) {
         Element conference = Element.of("conference", Jitsi.FOCUS)
                 .attribute("ready", "false")
                 .attribute("focusjid", setup.focus().toString())
                 .build();
-        return Iq.of(Iq.Type.RESULT, Jid.of(setup.alias()), asked.from(), asked.id(), conference);
+        return Iq.of(Iq.Type.RESULT, Jid.of(setup.alias()), request.from(), request.id(), conference);
     }
 
     private static Iq withId(Iq iq, String id) {
         return new Iq(iq.type(), iq.to(), iq.from(), id, iq.lang(), iq.content());
     }
 
-    private void refuse(Stanza stanza, StanzaError why) {
-        Stanza error = stanza instanceof Message || stanza instanceof Iq ? why.error(stanza) : null;
+    private void refuse(Stanza stanza, StanzaError reason) {
+        Stanza error = stanza instanceof Message || stanza instanceof Iq ? reason.error(stanza) : null;
         if (error != null) {
-            switchboard.route(error, null);
+            router.route(error, null);
         }
     }
 }

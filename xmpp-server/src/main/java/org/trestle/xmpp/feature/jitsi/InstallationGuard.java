@@ -8,7 +8,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -16,32 +16,32 @@ import org.trestle.xmpp.stanza.Stanza;
  * Keeps outsiders away from all addresses of an installation that requires tokens: its rooms, its services, its focus
  * and its service accounts. The room rules apply the same check to joins.
  */
-record InstallationGuard(Setups setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
-        implements RouteHooks.Screen {
+record InstallationGuard(JitsiInstallations setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
+        implements RouteHooks.Filter {
     private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccess.TOKEN_REQUIRED);
 
     @Override
-    public RouteHooks.@Nullable Refusal screen(Stanza stanza, @Nullable Source source) {
+    public RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {
         Jid to = stanza.to();
         Jid from = stanza.from();
         if (!(source instanceof ClientSession session) || to == null || from == null) {
             return null;
         }
-        Setup setup = installationOf(to);
+        JitsiInstallation setup = installationOf(to);
         // A stanza with another sender is being forwarded by a room or the focus alias, and has been checked before.
         if (setup == null
                 || !from.bare().equals(session.address().bare())
-                || (stanza instanceof Presence && !setup.isHelper(to))) {
+                || (stanza instanceof Presence && !setup.isServiceAccount(to))) {
             return null;
         }
-        return setup.isHelper(from) || access.admits(setup.domain(), session) || isInCall(setup, session, to)
+        return setup.isServiceAccount(from) || access.admits(setup.domain(), session) || isInCall(setup, session, to)
                 ? null
                 : REFUSAL;
     }
 
-    private @Nullable Setup installationOf(Jid to) {
+    private @Nullable JitsiInstallation installationOf(Jid to) {
         String domain = to.domain();
-        for (Setup setup : setups.all()) {
+        for (JitsiInstallation setup : setups.all()) {
             // Most stanzas end here: every address of an installation is below its domain.
             if (domain.length() > setup.domain().length() && domain.endsWith(setup.domain()) && owns(setup, to)) {
                 return setup;
@@ -50,20 +50,20 @@ record InstallationGuard(Setups setups, List<JitsiService> services, Rooms rooms
         return null;
     }
 
-    private boolean owns(Setup setup, Jid to) {
+    private boolean owns(JitsiInstallation setup, Jid to) {
         String domain = to.domain();
         return setup.equals(setups.ofMeetings(domain))
                 || domain.equals(setup.breweries())
                 || domain.equals(setup.alias())
-                || setup.isHelper(to)
+                || setup.isServiceAccount(to)
                 || services.stream().anyMatch(service -> domain.equals(setup.service(service.label())));
     }
 
     /** A call that was in progress when the operator enabled tokens continues, but its participants reach no other room. */
-    private boolean isInCall(Setup setup, ClientSession session, Jid to) {
-        if (to.bare() instanceof BareJid room && !setup.isHelper(to)) {
-            return rooms.with(room, session.id()) != null;
+    private boolean isInCall(JitsiInstallation setup, ClientSession session, Jid to) {
+        if (to.bare() instanceof BareJid room && !setup.isServiceAccount(to)) {
+            return rooms.occupant(room, session.id()) != null;
         }
-        return rooms.of(session.id()).stream().anyMatch(joined -> owns(setup, joined));
+        return rooms.roomsOf(session.id()).stream().anyMatch(joined -> owns(setup, joined));
     }
 }

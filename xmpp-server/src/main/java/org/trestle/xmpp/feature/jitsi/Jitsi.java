@@ -17,7 +17,7 @@ public final class Jitsi {
     public static final String FOCUS_NICK = "focus";
 
     /** Clients match exactly this text, and then ask the focus for the room again. */
-    public static final StanzaError NOT_YET =
+    public static final StanzaError CREATION_RESTRICTED =
             StanzaError.of(StanzaError.Condition.NOT_ALLOWED, "Room creation is restricted");
 
     /** The namespace of the element that carries a participant's display name (XEP-0172). */
@@ -26,8 +26,8 @@ public final class Jitsi {
     private Jitsi() {}
 
     /** Returns an occupant's display name, or an empty string if its presence has none. */
-    public static String name(Occupant who) {
-        Element name = Payload.of(who.presence()).child("nick", NICK);
-        return name == null ? "" : name.text();
+    public static String displayName(Occupant occupant) {
+        Element displayName = Payload.of(occupant.presence()).child("nick", NICK);
+        return displayName == null ? "" : displayName.text();
     }
 }

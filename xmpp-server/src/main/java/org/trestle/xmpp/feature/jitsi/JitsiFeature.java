@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.Description;
+import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
 import org.trestle.xmpp.feature.jitsi.token.TokenRules;
-import org.trestle.xmpp.feature.jitsi.token.TokenTerms;
+import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -26,7 +26,7 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** The server side of Jitsi Meet. It is active for the installations in {@link Setups}. */
+/** The server side of Jitsi Meet. It is active for the installations in {@link JitsiInstallations}. */
 public final class JitsiFeature implements Feature {
     private final MucFeature muc;
     private final List<JitsiService> services;
@@ -51,26 +51,26 @@ public final class JitsiFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        Tables tables = context.site().cluster().tables();
+        Tables tables = context.services().cluster().tables();
         Rooms rooms = muc.rooms();
-        Setups setups = new Setups(tables);
+        JitsiInstallations setups = new JitsiInstallations(tables);
         Meetings meetings = new Meetings(context, rooms, setups);
-        services.forEach(each -> each.begin(meetings));
+        services.forEach(each -> each.start(meetings));
         rooms.rules(domain -> rules(setups, domain));
-        TokenAccess tokens = new TokenAccess(context.site());
-        context.route().screen(new InstallationGuard(setups, services, rooms, tokens));
-        ServiceDesk desk = new ServiceDesk(setups, rooms, services, context.switchboard());
-        context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, desk)));
-        context.needs(account -> setups.all().stream().anyMatch(each -> each.isHelper(account)));
+        TokenAccess tokens = new TokenAccess(context.services());
+        context.route().filter(new InstallationGuard(setups, services, rooms, tokens));
+        JitsiServiceDispatcher dispatcher = new JitsiServiceDispatcher(setups, rooms, services, context.router());
+        context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, dispatcher)));
+        context.markEssential(account -> setups.all().stream().anyMatch(each -> each.isServiceAccount(account)));
         context.reserveDomains(domain -> setups.all().stream()
-                .anyMatch(each -> each.hasHelpers(domain)
-                        || (each.domain().equals(domain) && TokenTerms.of(tables, domain) != null)));
-        context.missesSoon(account ->
-                setups.all().stream().anyMatch(each -> each.isHelper(account) || each.hasPeople(account.domain())));
+                .anyMatch(each -> each.hasServiceAccounts(domain)
+                        || (each.domain().equals(domain) && TokenSettings.of(tables, domain) != null)));
+        context.useShortResumption(account -> setups.all().stream()
+                .anyMatch(each -> each.isServiceAccount(account) || each.hasParticipants(account.domain())));
         context.discovery().identities(domain -> identities(setups.at(domain)));
-        context.serve(new FocusAlias(setups, context.site().cluster().directory(), context.switchboard()));
-        context.serve(desk);
-        context.welcome(newcomer -> setups.at(newcomer.domain()) == null
+        context.serve(new FocusAlias(setups, context.services().cluster().directory(), context.router()));
+        context.serve(dispatcher);
+        context.beforeBindResult(newcomer -> setups.at(newcomer.domain()) == null
                 ? List.of()
                 : List.of(welcome(context.discovery().server(newcomer.domain()), newcomer)));
     }
@@ -79,7 +79,7 @@ public final class JitsiFeature implements Feature {
      * Builds the message that spares a new client its discovery requests: the identities of its domain, and the
      * features of the domain and its services.
      */
-    private Message welcome(Description domain, FullJid newcomer) {
+    private Message welcome(DiscoInfo domain, FullJid newcomer) {
         Set<String> features = new TreeSet<>(domain.features());
         for (JitsiService each : services) {
             RoomRules own = each.ownRooms();
@@ -89,11 +89,11 @@ public final class JitsiFeature implements Feature {
                 Message.Type.NORMAL,
                 Jid.of(newcomer.domain()),
                 newcomer,
-                new Description(domain.identities(), features, domain.forms()).query(null));
+                new DiscoInfo(domain.identities(), features, domain.forms()).query(null));
     }
 
     /** Returns the meeting that a room of the installation belongs to, or null. */
-    private TokenRules.@Nullable Meeting meeting(Setup setup, BareJid room) {
+    private TokenRules.@Nullable Meeting meeting(JitsiInstallation setup, BareJid room) {
         BareJid meeting = room;
         for (JitsiService each : services) {
             if (room.domain().equals(setup.service(each.label()))) {
@@ -108,11 +108,15 @@ public final class JitsiFeature implements Feature {
     }
 
     private Map<String, RoomRules> rules(
-            Setups setups, Tables tables, Rooms rooms, TokenAccess access, ServiceDesk desk) {
+            JitsiInstallations setups,
+            Tables tables,
+            Rooms rooms,
+            TokenAccess access,
+            JitsiServiceDispatcher dispatcher) {
         Map<String, RoomRules> all = new HashMap<>();
-        for (Setup setup : setups.all()) {
-            RoomRules tokens =
-                    new TokenRules(setup.domain(), setup::isHelper, room -> meeting(setup, room), access, rooms);
+        for (JitsiInstallation setup : setups.all()) {
+            RoomRules tokens = new TokenRules(
+                    setup.domain(), setup::isServiceAccount, room -> meeting(setup, room), access, rooms);
             List<RoomRules> more = new ArrayList<>(List.of(tokens));
             services.forEach(each -> more.add(each.inMeetings()));
             all.put(setup.rooms(), new MeetingRules(setup, tables, rooms, more, setup::isFocus));
@@ -126,8 +130,8 @@ public final class JitsiFeature implements Feature {
                                     setup,
                                     tables,
                                     rooms,
-                                    beside(each, own, tokens, desk),
-                                    who -> !each.hasMeetings() || setup.isFocus(who)));
+                                    serviceRoomRules(each, own, tokens, dispatcher),
+                                    user -> !each.hasMeetings() || setup.isFocus(user)));
                 }
             }
         }
@@ -135,21 +139,22 @@ public final class JitsiFeature implements Feature {
     }
 
     /** Returns the rules of the rooms at the address of a service. Their affiliations come from the meeting, not from tokens. */
-    private List<RoomRules> beside(JitsiService service, RoomRules own, RoomRules tokens, ServiceDesk desk) {
+    private List<RoomRules> serviceRoomRules(
+            JitsiService service, RoomRules own, RoomRules tokens, JitsiServiceDispatcher dispatcher) {
         RoomRules common = new RoomRules() {
             @Override
-            public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
-                return tokens.naming(room, nick, who);
+            public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
+                return tokens.checkNickname(room, nick, user);
             }
 
             @Override
-            public byte[] presence(BareJid room, Jid who, byte[] said) {
-                return tokens.presence(room, who, said);
+            public byte[] presence(BareJid room, Jid user, byte[] content) {
+                return tokens.presence(room, user, content);
             }
 
             @Override
-            public boolean takes(Message message, Endpoint sender) {
-                desk.take(message, Objects.requireNonNull(message.to()), sender);
+            public boolean handleServiceMessage(Message message, Endpoint sender) {
+                dispatcher.handle(message, Objects.requireNonNull(message.to()), sender);
                 return true;
             }
         };
@@ -160,18 +165,18 @@ public final class JitsiFeature implements Feature {
         return all;
     }
 
-    private @Nullable RoomRules rules(Setups setups, String domain) {
+    private @Nullable RoomRules rules(JitsiInstallations setups, String domain) {
         Map<String, RoomRules> now = byDomain;
         RoomRules known = now.get(domain);
-        Setup ofTenant = known == null && !now.isEmpty() ? setups.ofMeetings(domain) : null;
+        JitsiInstallation ofTenant = known == null && !now.isEmpty() ? setups.ofMeetings(domain) : null;
         return ofTenant == null ? known : now.get(ofTenant.rooms());
     }
 
-    private List<Description.Identity> identities(@Nullable Setup setup) {
-        List<Description.Identity> all = new ArrayList<>();
+    private List<DiscoInfo.Identity> identities(@Nullable JitsiInstallation setup) {
+        List<DiscoInfo.Identity> all = new ArrayList<>();
         for (JitsiService each : services) {
             if (setup != null && each.type() != null) {
-                all.add(new Description.Identity(
+                all.add(new DiscoInfo.Identity(
                         "component", Objects.requireNonNull(each.type()), setup.service(each.label())));
             }
         }

@@ -21,17 +21,17 @@ public interface JitsiService {
     String type();
 
     /** Called once, before the service handles any request. */
-    void begin(Meetings meetings);
+    void start(Meetings meetings);
 
     /**
      * Handles a request from a participant of a meeting. Runs on the event loop of the participant's session and must
      * not block.
      */
-    default void take(MeetingRequest request) {}
+    default void handle(MeetingRequest request) {}
 
     /** Returns the rules that the service adds to meeting rooms. */
     default RoomRules inMeetings() {
-        return RoomRules.USUAL;
+        return RoomRules.DEFAULT;
     }
 
     /** Returns the additional rules for rooms on the service's own domain, or null if it has no rooms. */

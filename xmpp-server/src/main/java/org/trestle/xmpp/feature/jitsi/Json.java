@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.Element;
 /** Reads and writes the JSON in stanzas, and in rows that store data from clients. */
 public final class Json {
     private static final JsonFactory FACTORY = new JsonFactory();
-    private static final int MOST_DEPTH = 20;
+    private static final int MAX_DEPTH = 20;
 
     /** Writes the members of an object. */
     @FunctionalInterface
@@ -29,26 +29,28 @@ public final class Json {
 
     /** Returns a {@code json-message} element that contains the object. */
     public static Element message(Members members) {
-        return carrier(object(members)).build();
+        return messageElement(object(members)).build();
     }
 
     /**
      * Returns a {@code json-message} element with a {@code room} attribute, which the focus requires outside the JSON.
      */
     public static Element message(BareJid room, Members members) {
-        return carrier(object(members)).attribute("room", room.toString()).build();
+        return messageElement(object(members))
+                .attribute("room", room.toString())
+                .build();
     }
 
     /** Returns a {@code json-message} element that contains an existing object. */
     public static Element message(Map<String, @Nullable Object> object) {
-        return carrier(text(object)).build();
+        return messageElement(text(object)).build();
     }
 
     /**
      * Escapes ampersands, because clients resolve entities a second time before parsing. An entity for a quotation mark
      * would end its JSON string.
      */
-    private static Element.Builder carrier(String json) {
+    private static Element.Builder messageElement(String json) {
         return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));
     }
 
@@ -130,7 +132,7 @@ public final class Json {
     }
 
     private static @Nullable Object value(JsonParser json, int depth) throws IOException {
-        if (depth > MOST_DEPTH) {
+        if (depth > MAX_DEPTH) {
             throw new IOException("JSON is nested too deeply");
         }
         return switch (json.currentToken()) {

@@ -25,9 +25,9 @@ public final class JsonData {
         this.data = data;
     }
 
-    /** See {@link MeetingData#by}. */
-    public JsonData by(MeetingRequest request) {
-        return new JsonData(data.by(request));
+    /** See {@link MeetingData#chargedTo}. */
+    public JsonData chargedTo(MeetingRequest request) {
+        return new JsonData(data.chargedTo(request));
     }
 
     /** Returns a copy that the caller may modify. */

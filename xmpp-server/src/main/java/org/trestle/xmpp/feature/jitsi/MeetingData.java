@@ -15,9 +15,9 @@ import org.trestle.xmpp.jid.BareJid;
 /** Stores one row per meeting for a service. The row is deleted with the room. Thread-safe. */
 public final class MeetingData {
     /** The maximum size of a row. */
-    public static final int MOST_BYTES = 128 << 10;
+    public static final int MAX_BYTES = 128 << 10;
 
-    private static final int ATTEMPTS = 20;
+    private static final int MAX_ATTEMPTS = 20;
 
     /**
      * Computes the next value from the current one. Null means no row, and returning the same array means no change.
@@ -41,7 +41,7 @@ public final class MeetingData {
     private final @Nullable String author;
 
     MeetingData(Tables tables, Rooms rooms, String name, ParticipantQuota quota) {
-        this(tables, rooms, Rooms.BELONGINGS + name, quota, null);
+        this(tables, rooms, Rooms.TABLE_PREFIX + name, quota, null);
     }
 
     private MeetingData(Tables tables, Rooms rooms, String table, ParticipantQuota quota, @Nullable String author) {
@@ -53,9 +53,9 @@ public final class MeetingData {
     }
 
     /** Returns the same data, with changes counting against the quota of the participant who has sent the request. */
-    public MeetingData by(MeetingRequest request) {
+    public MeetingData chargedTo(MeetingRequest request) {
         Occupant sender = request.sender();
-        return request.setup().isHelper(sender.jid())
+        return request.setup().isServiceAccount(sender.jid())
                 ? this
                 : new MeetingData(tables, rooms, table, quota, sender.session());
     }
@@ -86,26 +86,26 @@ public final class MeetingData {
         return change(room, edit, more, 1);
     }
 
-    private CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more, int number) {
+    private CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more, int attempt) {
         Row row = tables.get(table, room.toString());
         byte[] before = value(row);
         byte[] after = edit.of(before);
         if (after == before) {
             return CompletableFuture.completedFuture(true);
         }
-        if (!rooms.exists(room) || (after != null && after.length > MOST_BYTES)) {
+        if (!rooms.exists(room) || (after != null && after.length > MAX_BYTES)) {
             return CompletableFuture.completedFuture(false);
         }
-        if (number == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
+        if (attempt == 1 && author != null && !quota.admit(author, length(after) - length(before))) {
             return CompletableFuture.completedFuture(false);
         }
         Change.Builder change = Change.of();
         write(change, room, row, after);
         more.accept(change);
         return rooms.commit(change.build())
-                .thenCompose(result -> result != Rooms.Result.CONFLICT || number == ATTEMPTS
+                .thenCompose(result -> result != Rooms.Result.CONFLICT || attempt == MAX_ATTEMPTS
                         ? CompletableFuture.completedFuture(result == Rooms.Result.APPLIED)
-                        : change(room, edit, more, number + 1));
+                        : change(room, edit, more, attempt + 1));
     }
 
     /** Adds the edit to a larger change, which then fails as a whole after a concurrent write. */

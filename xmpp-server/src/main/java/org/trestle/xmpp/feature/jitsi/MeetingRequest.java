@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Unwritten;
+import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -20,29 +20,34 @@ import org.trestle.xmpp.xml.Element;
  * @param reply sends a stanza back to the sender
  */
 public record MeetingRequest(
-        Message message, Element element, Setup setup, BareJid room, Occupant sender, Consumer<Stanza> reply) {
+        Message message,
+        Element element,
+        JitsiInstallation setup,
+        BareJid room,
+        Occupant sender,
+        Consumer<Stanza> reply) {
 
-    public void refuse(StanzaError why) {
-        Stanza error = why.error(message);
+    public void refuse(StanzaError reason) {
+        Stanza error = reason.error(message);
         if (error != null) {
             reply.accept(error);
         }
     }
 
     /** Returns whether the sender is a moderator. If not, it replies with an error. */
-    public boolean isOfModerator() {
-        boolean may = sender.role() == Role.MODERATOR;
-        if (!may) {
+    public boolean requireModerator() {
+        boolean allowed = sender.role() == Role.MODERATOR;
+        if (!allowed) {
             refuse(StanzaError.of(Condition.FORBIDDEN, "only moderators may do this"));
         }
-        return may;
+        return allowed;
     }
 
     /** Replies with an error if the change is not committed. */
-    public void awaits(CompletionStage<Boolean> change) {
+    public void reportFailure(CompletionStage<Boolean> change) {
         change.whenComplete((written, failed) -> {
             if (failed != null) {
-                refuse(Unwritten.error(failed, "the cluster did not answer; try again"));
+                refuse(CommitErrors.error(failed, "the cluster did not answer; try again"));
             } else if (!written) {
                 refuse(
                         StanzaError.of(

@@ -34,23 +34,28 @@ import org.trestle.xmpp.xml.Namespaces;
  */
 final class MeetingRules implements RoomRules {
     /** The table with the creation time of each meeting, in milliseconds since the epoch. */
-    static final String BEGUN = Rooms.BELONGINGS + "begun";
+    static final String CREATED_TABLE = Rooms.TABLE_PREFIX + "begun";
 
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
     private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
 
-    private final Setup setup;
+    private final JitsiInstallation setup;
     private final Tables tables;
     private final Rooms rooms;
-    private final List<RoomRules> more;
-    private final Predicate<Jid> founders;
+    private final List<RoomRules> serviceRules;
+    private final Predicate<Jid> creators;
 
-    MeetingRules(Setup setup, Tables tables, Rooms rooms, List<RoomRules> more, Predicate<Jid> founders) {
+    MeetingRules(
+            JitsiInstallation setup,
+            Tables tables,
+            Rooms rooms,
+            List<RoomRules> serviceRules,
+            Predicate<Jid> creators) {
         this.setup = setup;
         this.tables = tables;
         this.rooms = rooms;
-        this.more = more;
-        this.founders = founders;
+        this.serviceRules = serviceRules;
+        this.creators = creators;
     }
 
     @Override
@@ -59,37 +64,37 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public @Nullable StanzaError founding(BareJid room, Jid founder) {
-        return founders.test(founder) ? first(each -> each.founding(room, founder)) : Jitsi.NOT_YET;
+    public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
+        return creators.test(creator) ? first(each -> each.checkCreation(room, creator)) : Jitsi.CREATION_RESTRICTED;
     }
 
     @Override
-    public void founded(Change.Builder change, BareJid room, long now) {
-        change.put(BEGUN, room.toString(), Long.toString(now).getBytes(StandardCharsets.US_ASCII));
-        more.forEach(each -> each.founded(change, room, now));
+    public void onCreated(Change.Builder change, BareJid room, long now) {
+        change.put(CREATED_TABLE, room.toString(), Long.toString(now).getBytes(StandardCharsets.US_ASCII));
+        serviceRules.forEach(each -> each.onCreated(change, room, now));
     }
 
     /** Clients recognize the focus by its nickname, and trust its requests as if they came from the server. */
     @Override
-    public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
-        if (nick.equals(Jitsi.FOCUS_NICK) && !setup.isFocus(who)) {
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
+        if (nick.equals(Jitsi.FOCUS_NICK) && !setup.isFocus(user)) {
             return StanzaError.of(Condition.CONFLICT, "this nickname is reserved for the focus");
         }
-        if (!setup.isHelper(who) && !NICK.matcher(nick).matches()) {
+        if (!setup.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(
                     Condition.NOT_ALLOWED, "a nickname in a meeting may contain only letters, digits and _");
         }
-        return first(each -> each.naming(room, nick, who));
+        return first(each -> each.checkNickname(room, nick, user));
     }
 
-    private interface Question<T> {
+    private interface RuleQuery<T> {
         @Nullable
-        T ask(RoomRules rules);
+        T apply(RoomRules rules);
     }
 
-    private <T> @Nullable T first(Question<T> question) {
-        for (RoomRules each : more) {
-            T answer = question.ask(each);
+    private <T> @Nullable T first(RuleQuery<T> query) {
+        for (RoomRules each : serviceRules) {
+            T answer = query.apply(each);
             if (answer != null) {
                 return answer;
             }
@@ -103,29 +108,29 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public boolean isAwaited(BareJid room) {
-        return more.stream().anyMatch(each -> each.isAwaited(room));
+    public boolean keepsEmptyRoom(BareJid room) {
+        return serviceRules.stream().anyMatch(each -> each.keepsEmptyRoom(room));
     }
 
     @Override
-    public boolean isHelper(Jid who) {
-        return setup.isHelper(who);
+    public boolean isServiceAccount(Jid user) {
+        return setup.isServiceAccount(user);
     }
 
     @Override
-    public boolean isNeeded(Jid who) {
-        return setup.isFocus(who);
+    public boolean isRequired(Jid user) {
+        return setup.isFocus(user);
     }
 
     @Override
-    public @Nullable Affiliation affiliation(BareJid room, Jid who) {
-        return first(each -> each.affiliation(room, who));
+    public @Nullable Affiliation affiliation(BareJid room, Jid user) {
+        return first(each -> each.affiliation(room, user));
     }
 
     @Override
-    public StanzaError refusal(BareJid room, Presence newcomer, StanzaError why) {
-        StanzaError now = why;
-        for (RoomRules each : more) {
+    public StanzaError refusal(BareJid room, Presence newcomer, StanzaError error) {
+        StanzaError now = error;
+        for (RoomRules each : serviceRules) {
             now = each.refusal(room, newcomer, now);
         }
         return now;
@@ -141,54 +146,54 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public byte[] presence(BareJid room, Jid who, byte[] said) {
-        byte[] now = said;
-        for (RoomRules each : more) {
-            now = each.presence(room, who, now);
+    public byte[] presence(BareJid room, Jid user, byte[] original) {
+        byte[] now = original;
+        for (RoomRules each : serviceRules) {
+            now = each.presence(room, user, now);
         }
         return now;
     }
 
     @Override
-    public List<Element> ownPresence(Occupant who) {
-        return isHelper(who.jid()) ? List.of() : all(each -> each.ownPresence(who));
+    public List<Element> selfPresence(Occupant user) {
+        return isServiceAccount(user.jid()) ? List.of() : all(each -> each.selfPresence(user));
     }
 
     @Override
-    public @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
-        return isHelper(who.jid()) ? null : first(each -> each.asking(room, who, request));
+    public @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
+        return isServiceAccount(user.jid()) ? null : first(each -> each.checkRequest(room, user, request));
     }
 
     /** Adds the sender's name, so that newcomers can read it in the history after the sender has left. */
     @Override
-    public Message message(Occupant who, Message said) {
-        String name = said.content().hasChild("body", Namespaces.CLIENT) ? Jitsi.name(who) : "";
+    public Message message(Occupant user, Message original) {
+        String name = original.content().hasChild("body", Namespaces.CLIENT) ? Jitsi.displayName(user) : "";
         if (name.isEmpty()) {
-            return said;
+            return original;
         }
-        Payload content = said.content()
+        Payload content = original.content()
                 .with(Element.of("display-name", DISPLAY_NAME).text(name).build());
-        return new Message(said.type(), said.to(), said.from(), said.id(), said.lang(), content);
+        return new Message(original.type(), original.to(), original.from(), original.id(), original.lang(), content);
     }
 
     @Override
     public boolean sees(BareJid room, Jid receiver, Jid other) {
-        return more.stream().allMatch(each -> each.sees(room, receiver, other));
+        return serviceRules.stream().allMatch(each -> each.sees(room, receiver, other));
     }
 
     @Override
-    public boolean isBehindDoor(BareJid room) {
-        return more.stream().anyMatch(each -> each.isBehindDoor(room));
+    public boolean hasLobby(BareJid room) {
+        return serviceRules.stream().anyMatch(each -> each.hasLobby(room));
     }
 
     @Override
-    public List<Element> configured(Change.Builder change, BareJid room, boolean membersOnly) {
-        return all(each -> each.configured(change, room, membersOnly));
+    public List<Element> onMembersOnlyChanged(Change.Builder change, BareJid room, boolean membersOnly) {
+        return all(each -> each.onMembersOnlyChanged(change, room, membersOnly));
     }
 
     @Override
-    public List<Element> invited(BareJid room, Jid whom) {
-        return all(each -> each.invited(room, whom));
+    public List<Element> onInvited(BareJid room, Jid invitee) {
+        return all(each -> each.onInvited(room, invitee));
     }
 
     @Override
@@ -197,31 +202,31 @@ final class MeetingRules implements RoomRules {
     }
 
     @Override
-    public boolean takes(Message message, Endpoint sender) {
-        return more.stream().anyMatch(each -> each.takes(message, sender));
+    public boolean handleServiceMessage(Message message, Endpoint sender) {
+        return serviceRules.stream().anyMatch(each -> each.handleServiceMessage(message, sender));
     }
 
-    private <T> List<T> all(Function<RoomRules, List<T>> question) {
-        return more.stream().flatMap(each -> question.apply(each).stream()).toList();
+    private <T> List<T> all(Function<RoomRules, List<T>> query) {
+        return serviceRules.stream().flatMap(each -> query.apply(each).stream()).toList();
     }
 
     @Override
     public Map<String, String> fields(BareJid room) {
         Map<String, String> fields = new LinkedHashMap<>();
         String identity = rooms.identity(room);
-        Row begun = tables.get(BEGUN, room.toString());
+        Row created = tables.get(CREATED_TABLE, room.toString());
         if (identity != null) {
             fields.put("muc#roominfo_meetingId", identity);
         }
-        if (begun != null) {
-            fields.put("muc#roominfo_created_timestamp", new String(begun.value(), StandardCharsets.US_ASCII));
+        if (created != null) {
+            fields.put("muc#roominfo_created_timestamp", new String(created.value(), StandardCharsets.US_ASCII));
         }
-        more.forEach(each -> fields.putAll(each.fields(room)));
+        serviceRules.forEach(each -> fields.putAll(each.fields(room)));
         return fields;
     }
 
     @Override
-    public List<Stanza> greeting(BareJid room, Occupant newcomer) {
-        return all(each -> each.greeting(room, newcomer));
+    public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
+        return all(each -> each.joinStanzas(room, newcomer));
     }
 }

@@ -21,36 +21,36 @@ import org.trestle.xmpp.xml.Element;
 public final class Meetings {
     private final FeatureContext context;
     private final Rooms rooms;
-    private final Setups setups;
+    private final JitsiInstallations setups;
     private final ParticipantQuota quota = new ParticipantQuota();
 
-    Meetings(FeatureContext context, Rooms rooms, Setups setups) {
+    Meetings(FeatureContext context, Rooms rooms, JitsiInstallations setups) {
         this.context = context;
         this.rooms = rooms;
         this.setups = setups;
-        context.untilClosed(context.site().cluster().directory().listen(quota));
+        context.untilClosed(context.services().cluster().directory().listen(quota));
     }
 
     public Rooms rooms() {
         return rooms;
     }
 
-    public Setups setups() {
+    public JitsiInstallations setups() {
         return setups;
     }
 
     public Timers timers() {
-        return context.site().timers();
+        return context.services().timers();
     }
 
     /** Returns the media relays and other external services that are advertised to clients. */
     public ExternalServices services() {
-        return context.site().services();
+        return context.services().services();
     }
 
     /** Returns the storage with this name. The listener is called on every node when it changes. */
     public MeetingData data(String name, MeetingData.Listener changed) {
-        MeetingData data = new MeetingData(context.site().cluster().tables(), rooms, name, quota);
+        MeetingData data = new MeetingData(context.services().cluster().tables(), rooms, name, quota);
         context.untilClosed(data.follow(changed));
         return data;
     }
@@ -65,8 +65,8 @@ public final class Meetings {
      * Returns the installation of a meeting or of a room on a service's domain, or null if the installation has been
      * disabled.
      */
-    public @Nullable Setup setup(BareJid room) {
-        Setup ofMeeting = setups.ofMeetings(room.domain());
+    public @Nullable JitsiInstallation setup(BareJid room) {
+        JitsiInstallation ofMeeting = setups.ofMeetings(room.domain());
         return ofMeeting == null
                 ? setups.at(room.domain().substring(room.domain().indexOf('.') + 1))
                 : ofMeeting;
@@ -74,7 +74,7 @@ public final class Meetings {
 
     /** Builds a message from a service's domain to the real JID of an occupant. */
     public List<Stanza> message(JitsiService from, BareJid room, Occupant to, Element content) {
-        Setup setup = setup(room);
+        JitsiInstallation setup = setup(room);
         return setup == null
                 ? List.of()
                 : List.of(Message.of(Message.Type.NORMAL, Jid.of(setup.service(from.label())), to.jid(), content));
@@ -84,22 +84,22 @@ public final class Meetings {
      * Sends a message to the matching occupants that are connected to this node. Use it for events that every node
      * observes; each occupant then gets the message exactly once.
      */
-    public void tell(JitsiService from, BareJid room, Predicate<Occupant> whom, Element content) {
-        for (Occupant each : rooms.in(room)) {
-            Endpoint here = whom.test(each) ? endpoint(each) : null;
+    public void send(JitsiService from, BareJid room, Predicate<Occupant> recipient, Element content) {
+        for (Occupant each : rooms.occupants(room)) {
+            Endpoint here = recipient.test(each) ? endpoint(each) : null;
             if (here != null) {
-                List<Stanza> said = message(from, room, each, content);
-                here.afterwards(() -> said.forEach(stanza -> here.deliver(stanza, null)));
+                List<Stanza> stanzas = message(from, room, each, content);
+                here.runLater(() -> stanzas.forEach(stanza -> here.deliver(stanza, null)));
             }
         }
     }
 
     /** Sends a message to one occupant on any node. */
-    public void tell(JitsiService from, BareJid room, Occupant whom, Element content) {
-        message(from, room, whom, content).forEach(each -> context.switchboard().route(each, null));
+    public void send(JitsiService from, BareJid room, Occupant recipient, Element content) {
+        message(from, room, recipient, content).forEach(each -> context.router().route(each, null));
     }
 
-    private @Nullable Endpoint endpoint(Occupant who) {
-        return context.site().endpoints().get(who.session());
+    private @Nullable Endpoint endpoint(Occupant occupant) {
+        return context.services().endpoints().get(occupant.session());
     }
 }

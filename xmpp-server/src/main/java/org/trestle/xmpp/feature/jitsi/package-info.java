@@ -1,5 +1,5 @@
 /**
- * The server-side services that Jitsi Meet needs in addition to rooms. A {@link org.trestle.xmpp.feature.jitsi.Setup}
+ * The server-side services that Jitsi Meet needs in addition to rooms. A {@link org.trestle.xmpp.feature.jitsi.JitsiInstallation}
  * describes the installation on a domain {@code D}; {@code xmpp jitsi enable} stores it in the replicated state.
  *
  * <p>To add a service, such as polls at {@code polls.D}:
@@ -13,7 +13,7 @@
  * <li>Store the state of a meeting in one row of {@link org.trestle.xmpp.feature.jitsi.MeetingData} or
  *     {@link org.trestle.xmpp.feature.jitsi.JsonData}, which is deleted with the room. A request only changes the row.
  *     Each node observes the change in log order and notifies its own participants
- *     ({@link org.trestle.xmpp.feature.jitsi.Meetings#tell}), so all participants see the same order and any node can
+ *     ({@link org.trestle.xmpp.feature.jitsi.Meetings#send}), so all participants see the same order and any node can
  *     fail.
  * <li>Return {@link org.trestle.xmpp.feature.muc.model.RoomRules} from {@code inMeetings} to affect admission, the
  *     stanzas of a join or service discovery, and from {@code ownRooms} if the service has rooms on its own domain.

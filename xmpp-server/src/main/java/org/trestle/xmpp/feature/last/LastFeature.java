@@ -7,7 +7,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.FullJid;
@@ -36,13 +36,13 @@ public final class LastFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureSite site = context.site();
+        FeatureServices site = context.services();
         long began = site.timers().nanos();
-        Sightings sightings = new Sightings(site);
-        Subscription subscription = site.cluster().directory().listen(sightings);
+        LastActivityRecorder recorder = new LastActivityRecorder(site);
+        Subscription subscription = site.cluster().directory().listen(recorder);
         context.untilClosed(() -> {
             subscription.close();
-            sightings.close();
+            recorder.close();
         });
         context.disco(NAMESPACE, Scope.SERVER);
         context.disco(NAMESPACE, Scope.ACCOUNT);
@@ -53,9 +53,9 @@ public final class LastFeature implements Feature {
                 Scope.SERVER,
                 request -> answer(request, Duration.ofNanos(site.timers().nanos() - began)));
         for (Scope scope : List.of(Scope.ACCOUNT, Scope.SUBSCRIBER)) {
-            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> account(site, sightings, request));
+            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> account(site, recorder, request));
         }
-        context.route().screen((stanza, source) -> isStrange(context, stanza) ? FORBIDDEN : null);
+        context.route().filter((stanza, source) -> isUnauthorized(context, stanza) ? FORBIDDEN : null);
         context.iq(
                 Iq.Type.GET,
                 "query",
@@ -67,22 +67,22 @@ public final class LastFeature implements Feature {
     /**
      * Returns whether the request queries a resource whose presence the sender may not see, which XEP-0012 4 forbids.
      */
-    private static boolean isStrange(FeatureContext context, Stanza stanza) {
+    private static boolean isUnauthorized(FeatureContext context, Stanza stanza) {
         if (!(stanza instanceof Iq iq) || iq.type() != Iq.Type.GET || !(iq.to() instanceof FullJid to)) {
             return false;
         }
         Jid from = iq.from();
         return from != null
                 && NAMESPACE.equals(iq.content().firstNamespace())
-                && context.site().domains().test(to.domain())
+                && context.services().domains().test(to.domain())
                 && !from.bare().equals(to.bareJid())
                 && !context.presence().get().isSubscriber(to.bareJid(), from);
     }
 
-    private static void account(FeatureSite site, Sightings sightings, IqRequest request) {
+    private static void account(FeatureServices site, LastActivityRecorder recorder, IqRequest request) {
         Jid account = request.iq().to();
         String jid = account == null ? "" : account.toString();
-        Instant logout = sightings.logout(jid);
+        Instant logout = recorder.logout(jid);
         if (!site.cluster().directory().bindings(jid).isEmpty()) {
             answer(request, Duration.ZERO);
         } else if (logout != null) {

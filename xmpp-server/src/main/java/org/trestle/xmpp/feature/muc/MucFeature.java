@@ -6,35 +6,35 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.feature.Description;
+import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.commit.JoinScheduler;
 import org.trestle.xmpp.feature.muc.commit.RoomBacklog;
-import org.trestle.xmpp.feature.muc.commit.RoomWork;
-import org.trestle.xmpp.feature.muc.delivery.RoomPace;
-import org.trestle.xmpp.feature.muc.delivery.RoomVoice;
+import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
+import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
+import org.trestle.xmpp.feature.muc.delivery.RoomBroadcaster;
 import org.trestle.xmpp.feature.muc.maintenance.RoomCleanup;
-import org.trestle.xmpp.feature.muc.maintenance.RoomGuard;
-import org.trestle.xmpp.feature.muc.maintenance.RoomShedder;
+import org.trestle.xmpp.feature.muc.maintenance.RoomMemoryReclaimer;
+import org.trestle.xmpp.feature.muc.maintenance.StaleOccupantCleaner;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
-import org.trestle.xmpp.feature.muc.protocol.RoomEntry;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
-import org.trestle.xmpp.feature.muc.protocol.RoomRequests;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
+import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
+import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLedger;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
-import org.trestle.xmpp.feature.muc.store.RoomNames;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
 import org.trestle.xmpp.feature.muc.store.RoomServices;
-import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -62,66 +62,69 @@ public final class MucFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        Cluster cluster = context.site().cluster();
-        Switchboard switchboard = context.switchboard();
-        Timers timers = context.site().timers();
+        Cluster cluster = context.services().cluster();
+        StanzaRouter router = context.router();
+        Timers timers = context.services().timers();
         RoomServices services =
-                new RoomServices(cluster.tables(), context.site().domains());
-        RoomBook book = new RoomBook(cluster.tables(), timers, context.site().registry());
-        FeatureSite site = context.site();
-        RoomTariff tariff = new RoomTariff(cluster.tables(), book, site.priorities());
-        RoomLedger ledger = new RoomLedger(cluster.tables(), book, tariff);
-        RoomQuota quota = new RoomQuota(cluster, book, tariff, ledger, site.registry());
-        book.limits(new RoomLimits(cluster.tables(), book, quota));
+                new RoomServices(cluster.tables(), context.services().domains());
+        RoomStore store =
+                new RoomStore(cluster.tables(), timers, context.services().registry());
+        FeatureServices site = context.services();
+        RoomCostModel costModel = new RoomCostModel(cluster.tables(), store, site.priorities());
+        RoomLedger ledger = new RoomLedger(cluster.tables(), store, costModel);
+        RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, site.registry());
+        store.limits(new RoomLimits(cluster.tables(), store, quota));
         RoomWriter writer = new RoomWriter(cluster.tables(), quota);
-        RoomCleanup cleanup = new RoomCleanup(site, book, ledger, writer);
-        RoomPace deliveries = new RoomPace(timers::nanos, Runnable::run);
-        RoomVoice voice = new RoomVoice(book, context.site().endpoints(), context.route(), deliveries);
-        RoomWork work = new RoomWork(
+        RoomCleanup cleanup = new RoomCleanup(site, store, ledger, writer);
+        RoomBatcher deliveries = new RoomBatcher(timers::nanos, Runnable::run);
+        RoomBroadcaster broadcaster =
+                new RoomBroadcaster(store, context.services().endpoints(), context.route(), deliveries);
+        RoomCommitter committer = new RoomCommitter(
                 cluster.tables(),
-                switchboard,
-                new RoomPace(timers::nanos, cluster.tables()::together),
+                router,
+                new RoomBatcher(timers::nanos, cluster.tables()::batch),
                 writer,
                 new RoomBacklog(site.registry()));
-        RoomNames names = new RoomNames(cluster.tables());
-        RoomEntry entry = new RoomEntry(book, names);
+        ReservedNicknames names = new ReservedNicknames(cluster.tables());
+        RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
-        rooms = new Rooms(writer, book, entry, extensions, timers);
-        JoinScheduler joins = new JoinScheduler(book, deliveries, timers, site.registry());
-        RoomRequests requests = new RoomRequests(book, extensions, work, joins, entry, names, switchboard, timers);
+        rooms = new Rooms(writer, store, presenceHandler, extensions, timers);
+        JoinScheduler joins = new JoinScheduler(store, deliveries, timers, site.registry());
+        RoomStanzaDispatcher requests =
+                new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
         context.serve(new DomainService() {
             @Override
             public boolean serves(String domain) {
-                return services.test(domain) || book.hasRules(domain);
+                return services.test(domain) || store.hasRules(domain);
             }
 
             @Override
-            public void take(Stanza stanza, Jid to, @Nullable Source source) {
-                requests.take(stanza, to, source);
+            public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+                requests.handle(stanza, to, source);
             }
         });
         context.discovery()
                 .items(asked -> services.of(asked).stream()
-                        .map(domain -> new Description.Item(domain, null, "Rooms"))
+                        .map(domain -> new DiscoInfo.Item(domain, null, "Rooms"))
                         .toList());
-        context.untilClosed(cluster.tables().onSettled(voice::settled));
-        context.site().endpoints().trackCommits(session -> lastNumber(book, session));
-        context.untilClosed(book.follow((live, events) -> {
-            voice.tell(live, events);
-            cleanup.happened(live, events);
+        context.untilClosed(cluster.tables().onBatchApplied(broadcaster::settled));
+        context.services().endpoints().trackCommits(session -> lastNumber(store, session));
+        context.untilClosed(store.follow((live, events) -> {
+            broadcaster.broadcast(live, events);
+            cleanup.onEvents(live, events);
         }));
         context.untilClosed(ledger.follow());
         context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);
-        quota.onPressure(new RoomShedder(site, book, ledger, quota, entry, writer)::relieve);
-        RoomGuard guard = new RoomGuard(site, book, entry, writer, cleanup);
-        context.untilClosed(guard.begin());
-        context.untilClosed(services.follow(guard::closed));
+        quota.onPressure(new RoomMemoryReclaimer(site, store, ledger, quota, presenceHandler, writer)::reclaim);
+        StaleOccupantCleaner occupantCleaner = new StaleOccupantCleaner(site, store, presenceHandler, writer, cleanup);
+        context.untilClosed(occupantCleaner.start());
+        context.untilClosed(services.follow(occupantCleaner::serviceDisabled));
     }
 
     /** The newest sequence number of the session over all its rooms. Numbers wrap around, so they are compared by difference. */
-    private static int lastNumber(RoomBook book, String session) {
-        return book.roomsOf(session).stream()
+    private static int lastNumber(RoomStore store, String session) {
+        return store.roomsOf(session).stream()
                 .mapToInt(room -> room.lastNumber(session))
                 .filter(number -> number != 0)
                 .reduce((one, other) -> one - other > 0 ? one : other)

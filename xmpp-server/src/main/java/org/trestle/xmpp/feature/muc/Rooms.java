@@ -12,19 +12,19 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
-import org.trestle.xmpp.feature.muc.model.Muc;
+import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Refused;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reconfigured;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomListener;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
-import org.trestle.xmpp.feature.muc.protocol.RoomEntry;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.store.RoomRemoval;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -39,9 +39,9 @@ public final class Rooms {
      * The name prefix of tables whose rows belong to a room. A key is the room JID, optionally followed by a slash and
      * a suffix. The rows are deleted together with the room.
      */
-    public static final String BELONGINGS = RoomBook.TABLE_PREFIX;
+    public static final String TABLE_PREFIX = RoomStore.TABLE_PREFIX;
 
-    private static final int ATTEMPTS = 20;
+    private static final int MAX_ATTEMPTS = 20;
 
     /** The outcome of a change that a service makes. */
     public enum Result {
@@ -53,15 +53,20 @@ public final class Rooms {
     }
 
     private final RoomWriter writer;
-    private final RoomBook book;
-    private final RoomEntry entry;
+    private final RoomStore store;
+    private final RoomPresenceHandler presenceHandler;
     private final List<RoomExtension> extensions;
     private final Timers timers;
 
-    Rooms(RoomWriter writer, RoomBook book, RoomEntry entry, List<RoomExtension> extensions, Timers timers) {
+    Rooms(
+            RoomWriter writer,
+            RoomStore store,
+            RoomPresenceHandler presenceHandler,
+            List<RoomExtension> extensions,
+            Timers timers) {
         this.writer = writer;
-        this.book = book;
-        this.entry = entry;
+        this.store = store;
+        this.presenceHandler = presenceHandler;
         this.extensions = extensions;
         this.timers = timers;
     }
@@ -71,11 +76,11 @@ public final class Rooms {
      * rooms.
      */
     public void rules(Function<String, @Nullable RoomRules> byDomain) {
-        book.rules(byDomain);
+        store.rules(byDomain);
     }
 
     public void listen(RoomListener listener) {
-        book.listen(listener);
+        store.listen(listener);
     }
 
     public void extend(RoomExtension extension) {
@@ -85,55 +90,57 @@ public final class Rooms {
     // Queries.
 
     public boolean exists(BareJid room) {
-        return book.at(room).room() != null;
+        return store.at(room).room() != null;
     }
 
     /** Returns the primary session of each nickname in join order, or an empty list if the room does not exist. */
-    public List<Occupant> in(BareJid room) {
-        return book.at(room).names();
+    public List<Occupant> occupants(BareJid room) {
+        return store.at(room).primaryOccupants();
     }
 
     /** Returns the occupants of a room, using only the replicated tables. */
-    public static List<Occupant> in(Tables tables, BareJid room) {
+    public static List<Occupant> occupants(Tables tables, BareJid room) {
         String prefix = room + "/";
-        return tables.rows(RoomBook.OCCUPANTS, prefix).stream()
+        return tables.rows(RoomStore.OCCUPANTS, prefix).stream()
                 .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
-                .filter(Occupant::first)
+                .filter(Occupant::primary)
                 .toList();
     }
 
     /** Returns the occupant with this session, or null if the session is not in the room. */
-    public @Nullable Occupant with(BareJid room, String session) {
-        return book.at(room).with(session);
+    public @Nullable Occupant occupant(BareJid room, String session) {
+        return store.at(room).occupantOf(session);
     }
 
     /** Returns the rooms that the session is in. */
-    public List<BareJid> of(String session) {
-        return book.roomsOf(session).stream().map(LiveRoom::address).toList();
+    public List<BareJid> roomsOf(String session) {
+        return store.roomsOf(session).stream().map(LiveRoom::address).toList();
     }
 
     /** Whether a room treats this message as a request to change its subject (XEP-0045 8.1). */
     public static boolean isSubjectChange(Message message) {
-        return message.type() == Message.Type.GROUPCHAT && message.to() instanceof BareJid && Muc.isSubject(message);
+        return message.type() == Message.Type.GROUPCHAT
+                && message.to() instanceof BareJid
+                && MucElements.isSubject(message);
     }
 
     /** Returns whether non-members must be admitted before they can join. */
     public boolean isMembersOnly(BareJid room) {
-        Room known = book.at(room).room();
+        Room known = store.at(room).room();
         return known != null && known.config().membersOnly();
     }
 
     public Affiliation affiliation(BareJid room, Jid who) {
-        Room known = book.at(room).room();
+        Room known = store.at(room).room();
         return known == null ? Affiliation.NONE : known.affiliation(who);
     }
 
     /** Returns the subject, or an empty string if there is none. */
     public String subjectOf(BareJid room) {
-        Room known = book.at(room).room();
+        Room known = store.at(room).room();
         Room.Subject subject = known == null ? null : known.subject();
-        Element said = subject == null ? null : Payload.of(subject.content()).child("subject", Namespaces.CLIENT);
-        return said == null ? "" : said.text();
+        Element output = subject == null ? null : Payload.of(subject.content()).child("subject", Namespaces.CLIENT);
+        return output == null ? "" : output.text();
     }
 
     /**
@@ -141,32 +148,35 @@ public final class Rooms {
      * Returns null if the room does not exist.
      */
     public @Nullable String identity(BareJid room) {
-        Room known = book.at(room).room();
+        Room known = store.at(room).room();
         return known == null ? null : known.identity();
     }
 
     // Actions of the service. Each completes when this node has applied it, with false if the room does not exist.
 
     /** Broadcasts a groupchat message from the room itself. */
-    public CompletionStage<Boolean> say(BareJid room, Element... content) {
+    public CompletionStage<Boolean> broadcast(BareJid room, Element... content) {
         byte[] bytes = Payload.of(content).bytes();
-        Said said = new Said("", "", "", "", "", bytes, timers.now().toEpochMilli());
-        return change(room, (live, known, change) -> book.tell(change, live, List.of(said)));
+        GroupMessage output =
+                new GroupMessage("", "", "", "", "", bytes, timers.now().toEpochMilli());
+        return change(room, (live, known, change) -> store.publish(change, live, List.of(output)));
     }
 
     /** Broadcasts a notification in the name of an occupant. */
-    public CompletionStage<Boolean> say(BareJid room, Occupant who, Element content) {
+    public CompletionStage<Boolean> broadcast(BareJid room, Occupant who, Element content) {
         return change(
-                room, (live, known, change) -> book.tell(change, live, List.of(RoomEvent.said(known, who, content))));
+                room,
+                (live, known, change) ->
+                        store.publish(change, live, List.of(RoomEvent.notification(known, who, content))));
     }
 
     /** Changes the subject of a room. */
     public CompletionStage<Boolean> subject(BareJid room, String text) {
-        byte[] bytes = RoomEntry.subject(text);
+        byte[] bytes = RoomPresenceHandler.subject(text);
         long now = timers.now().toEpochMilli();
         return change(room, (live, known, change) -> {
-            book.put(change, live, known.with(new Room.Subject("", bytes, now)));
-            book.tell(change, live, List.of(new Said("", "", "", "", "", bytes, now)));
+            store.put(change, live, known.with(new Room.Subject("", bytes, now)));
+            store.publish(change, live, List.of(new GroupMessage("", "", "", "", "", bytes, now)));
         });
     }
 
@@ -175,47 +185,49 @@ public final class Rooms {
      * 104).
      */
     public CompletionStage<Boolean> reconfigured(BareJid room) {
-        return change(room, (live, known, change) -> book.tell(change, live, List.of(new Reconfigured(List.of(104)))));
+        return change(
+                room, (live, known, change) -> store.publish(change, live, List.of(new Reconfigured(List.of(104)))));
     }
 
     /** Changes a user's affiliation, and notifies the occupants if the user is in the room. */
-    public CompletionStage<Boolean> affiliate(BareJid room, Jid whom, Affiliation as) {
+    public CompletionStage<Boolean> affiliate(BareJid room, Jid user, Affiliation as) {
         return change(room, (live, known, change) -> {
-            Room now = known.with(whom.bare().toString(), as);
-            book.put(change, live, now);
+            Room now = known.with(user.bare().toString(), as);
+            store.put(change, live, now);
             List<RoomEvent> events = new ArrayList<>();
             for (Occupant each : live.occupants()) {
-                if (each.jid().bare().equals(whom.bare())) {
-                    book.put(change, live, each.with(as.entersAs(now.config().moderated())), each.version());
-                    if (each.first()) {
-                        events.add(new RoomEvent.Changed(each.nick(), List.of(), RoomEvent.Reason.NONE));
+                if (each.jid().bare().equals(user.bare())) {
+                    store.put(
+                            change, live, each.with(as.defaultRole(now.config().moderated())), each.version());
+                    if (each.primary()) {
+                        events.add(new RoomEvent.PresenceChanged(each.nick(), List.of(), RoomEvent.Reason.NONE));
                     }
                 }
             }
             if (!events.isEmpty()) {
-                book.tell(change, live, events);
+                store.publish(change, live, events);
             }
         });
     }
 
-    /** Destroys a room and removes all occupants. {@code instead} is the alternate room, if any. */
-    public CompletionStage<Boolean> end(BareJid room, @Nullable String reason, @Nullable BareJid instead) {
-        Element told = RoomRemoval.notice(reason, instead);
+    /** Destroys a room and removes all occupants. {@code alternate} is the alternate room, if any. */
+    public CompletionStage<Boolean> destroy(BareJid room, @Nullable String reason, @Nullable BareJid alternate) {
+        Element notice = RoomRemoval.notice(reason, alternate);
         return commit(
                 () -> {
-                    LiveRoom live = book.at(room);
+                    LiveRoom live = store.at(room);
                     Room known = live.room();
-                    return known == null ? null : entry.destroy(live, known, told);
+                    return known == null ? null : presenceHandler.destroy(live, known, notice);
                 },
                 1);
     }
 
     /** Adds the destruction of a room to a larger change. */
-    public void end(Change.Builder change, BareJid room, @Nullable String reason, @Nullable BareJid instead) {
-        LiveRoom live = book.at(room);
+    public void destroy(Change.Builder change, BareJid room, @Nullable String reason, @Nullable BareJid alternate) {
+        LiveRoom live = store.at(room);
         Room known = live.room();
         if (known != null) {
-            entry.destroy(change, live, known, RoomRemoval.notice(reason, instead));
+            presenceHandler.destroy(change, live, known, RoomRemoval.notice(reason, alternate));
         }
     }
 
@@ -226,7 +238,7 @@ public final class Rooms {
     private CompletionStage<Boolean> change(BareJid room, Edit edit) {
         return commit(
                 () -> {
-                    LiveRoom live = book.at(room);
+                    LiveRoom live = store.at(room);
                     Room known = live.room();
                     if (known == null) {
                         return null;
@@ -250,17 +262,17 @@ public final class Rooms {
             return CompletableFuture.completedFuture(false);
         }
         return commit(change)
-                .thenCompose(result -> result != Result.CONFLICT || number == ATTEMPTS
+                .thenCompose(result -> result != Result.CONFLICT || number == MAX_ATTEMPTS
                         ? CompletableFuture.completedFuture(result == Result.APPLIED)
                         : commit(decision, number + 1));
     }
 
-    /** Commits a change of {@link #BELONGINGS}. It counts as anonymous, because any participant may have caused it. */
+    /** Commits a change of {@link #TABLE_PREFIX}. It counts as anonymous, because any participant may have caused it. */
     public CompletionStage<Result> commit(Change change) {
         try {
             return writer.admit(change, Priority.ANONYMOUS, null, writer::commit)
                     .thenApply(outcome -> outcome.applied() ? Result.APPLIED : Result.CONFLICT);
-        } catch (Refused noMemory) {
+        } catch (RoomException noMemory) {
             return CompletableFuture.completedFuture(Result.REFUSED);
         }
     }

@@ -36,40 +36,40 @@ import org.trestle.xmpp.xml.Element;
  */
 final class OfflineDelivery implements Directory.Listener {
     /** The prefix of the IDs of the pings. */
-    static final String QUESTION = "offline";
+    static final String PING_ID_PREFIX = "offline";
 
     /**
      * Records which session receives an account's messages. The key is the account, and the value is the session ID.
      */
-    private static final String CLAIMS = Accounts.BELONGINGS + "offline-taker";
+    private static final String CLAIMS = Accounts.DATA_TABLE_PREFIX + "offline-taker";
 
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     /** How often a session is checked while it has not confirmed its messages. */
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /**
      * The shorter interval for a session with stream management (XEP-0198), which is asked for an acknowledgement every
      * second. If its node failed before the check, the next session would receive all messages again.
      */
-    private static final Duration SOON = Duration.ofMillis(1200);
+    private static final Duration MANAGED_CHECK_INTERVAL = Duration.ofMillis(1200);
 
     /** The delay before sending again to a stream that is not writable. */
-    private static final Duration BREATH = Duration.ofMillis(200);
+    private static final Duration BACKPRESSURE_DELAY = Duration.ofMillis(200);
 
     /**
      * Input that arrives at least this long after the messages were sent shows that the client was still there to read
      * them.
      */
-    private static final Duration SETTLED = Duration.ofSeconds(3);
+    private static final Duration READ_DELAY = Duration.ofSeconds(3);
 
     /** How long a client may be silent before it is pinged. */
-    static final Duration SILENCE = Duration.ofSeconds(30);
+    static final Duration PING_AFTER = Duration.ofSeconds(30);
 
     /** The delivery to one session. Confined to the session's event loop. */
-    private static final class Taking {
+    private static final class SessionDelivery {
         final ClientSession session;
-        String question = "";
+        String pingId = "";
         boolean busy;
 
         /** The keys of the messages that were sent but not confirmed. Any thread may read this field. */
@@ -81,9 +81,9 @@ final class OfflineDelivery implements Directory.Listener {
         int count;
 
         /** Numbers the scheduled checks. Only the latest one runs. */
-        int looks;
+        int checks;
 
-        Taking(ClientSession session) {
+        SessionDelivery(ClientSession session) {
             this.session = session;
         }
     }
@@ -94,22 +94,22 @@ final class OfflineDelivery implements Directory.Listener {
     private final Timers timers;
     private final RouteHooks route;
     private final OfflineStore store;
-    private final Map<String, Taking> taking = new ConcurrentHashMap<>();
-    private final AtomicLong questions = new AtomicLong();
+    private final Map<String, SessionDelivery> deliveries = new ConcurrentHashMap<>();
+    private final AtomicLong pings = new AtomicLong();
     private final Counter delivered;
 
     OfflineDelivery(FeatureContext context, OfflineStore store) {
-        this.tables = context.site().cluster().tables();
-        this.directory = context.site().cluster().directory();
-        this.endpoints = context.site().endpoints();
-        this.timers = context.site().timers();
+        this.tables = context.services().cluster().tables();
+        this.directory = context.services().cluster().directory();
+        this.endpoints = context.services().endpoints();
+        this.timers = context.services().timers();
         this.route = context.route();
         this.store = store;
-        this.delivered = context.site().registry().counter("xmpp.offline.delivered");
+        this.delivered = context.services().registry().counter("xmpp.offline.delivered");
     }
 
     /** Starts a delivery if one of this node's sessions can receive the account's messages. Thread-safe. */
-    void look(String account) {
+    void check(String account) {
         if (store.isEmpty(account)) {
             return;
         }
@@ -124,17 +124,17 @@ final class OfflineDelivery implements Directory.Listener {
     @Override
     public void updated(Binding before, Binding after) {
         if (Availability.priority(before) >= 0 && Availability.priority(after) < 0) {
-            look(after.account());
+            check(after.account());
         }
     }
 
     @Override
     public void unbound(Binding binding, Directory.Cause cause) {
-        Taking last = taking.remove(binding.session());
+        SessionDelivery last = deliveries.remove(binding.session());
         if (last != null && !last.sent.isEmpty() && last.session.stream().endedByPeer()) {
-            store.remove(last.sent).whenComplete((outcome, failed) -> look(binding.account()));
+            store.remove(last.sent).whenComplete((outcome, failed) -> check(binding.account()));
         } else {
-            look(binding.account());
+            check(binding.account());
         }
     }
 
@@ -143,18 +143,18 @@ final class OfflineDelivery implements Directory.Listener {
         String account = session.address().bareJid().toString();
         if (session.isClosed()
                 || session.presence() == null
-                || !isTaker(account, session.id())
+                || !canReceive(account, session.id())
                 || store.isEmpty(account)) {
             return;
         }
-        Taking now = taking.computeIfAbsent(session.id(), id -> new Taking(session));
+        SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));
         if (!now.busy) {
             claim(session, account, now);
         }
     }
 
     /** Returns whether the session belongs to the account and has a non-negative priority (RFC 6121 8.5.2.2). */
-    private boolean isTaker(String account, String session) {
+    private boolean canReceive(String account, String session) {
         for (Binding binding : directory.bindings(account)) {
             if (binding.session().equals(session)) {
                 return Availability.priority(binding) >= 0;
@@ -173,13 +173,13 @@ final class OfflineDelivery implements Directory.Listener {
                 == 1;
     }
 
-    private void claim(ClientSession session, String account, Taking now) {
+    private void claim(ClientSession session, String account, SessionDelivery now) {
         Row row = tables.get(CLAIMS, account);
-        String taker = row == null ? "" : new String(row.value(), StandardCharsets.UTF_8);
-        if (taker.equals(session.id())) {
+        String claimant = row == null ? "" : new String(row.value(), StandardCharsets.UTF_8);
+        if (claimant.equals(session.id())) {
             send(session, account, now);
-        } else if (isTaker(account, taker)) {
-            taking.remove(session.id());
+        } else if (canReceive(account, claimant)) {
+            deliveries.remove(session.id());
         } else {
             if (now.sent.isEmpty() && isAlone(account)) {
                 send(session, account, now); // They must precede the session's live messages.
@@ -196,7 +196,7 @@ final class OfflineDelivery implements Directory.Listener {
                             // since.
                             available(session);
                         } else {
-                            taking.remove(session.id());
+                            deliveries.remove(session.id());
                         }
                     }));
         }
@@ -206,7 +206,7 @@ final class OfflineDelivery implements Directory.Listener {
      * Sends the messages that have not been sent yet. They are sent in one pass while the stream is writable, so that
      * live messages follow them.
      */
-    private void send(ClientSession session, String account, Taking now) {
+    private void send(ClientSession session, String account, SessionDelivery now) {
         Set<String> sent = new LinkedHashSet<>(now.sent);
         int before = sent.size();
         boolean more = false;
@@ -216,7 +216,7 @@ final class OfflineDelivery implements Directory.Listener {
                 if (more) {
                     break;
                 }
-                if (!give(session, OfflineMessage.decode(row.value()))) {
+                if (!deliver(session, OfflineMessage.decode(row.value()))) {
                     return;
                 }
                 sent.add(row.key());
@@ -228,51 +228,54 @@ final class OfflineDelivery implements Directory.Listener {
             now.sent = Collections.unmodifiableSet(sent);
             now.since = timers.nanos();
             now.count = session.sent();
-            later(session, account, now, more ? BREATH : pause(session));
+            later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session));
         }
     }
 
     private static Duration pause(ClientSession session) {
-        return session.management().isEnabled() ? SOON : LOOK;
+        return session.management().isEnabled() ? MANAGED_CHECK_INTERVAL : CHECK_INTERVAL;
     }
 
-    private void later(ClientSession session, String account, Taking now, Duration when) {
-        int look = ++now.looks;
+    private void later(ClientSession session, String account, SessionDelivery now, Duration when) {
+        int check = ++now.checks;
         timers.after(
                 when,
                 () -> session.onLoop(() -> {
-                    if (look == now.looks && !now.busy && !session.isClosed() && taking.get(session.id()) == now) {
-                        goOn(session, account, now);
+                    if (check == now.checks
+                            && !now.busy
+                            && !session.isClosed()
+                            && deliveries.get(session.id()) == now) {
+                        proceed(session, account, now);
                     }
                 }));
     }
 
     /** Runs some time after the last send. It sends further messages, or checks whether the client has read them. */
-    private void goOn(ClientSession session, String account, Taking now) {
+    private void proceed(ClientSession session, String account, SessionDelivery now) {
         boolean all =
                 now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
         if (!all && session.stream().writable()) {
             send(session, account, now);
             return;
         }
-        if (all && session.hasRead(now.count, now.since + SETTLED.toNanos())) {
+        if (all && session.hasRead(now.count, now.since + READ_DELAY.toNanos())) {
             remove(session, account, now);
             return;
         }
-        if (all && now.question.isEmpty() && timers.nanos() - now.since >= SILENCE.toNanos()) {
-            now.question = QUESTION + "-" + questions.incrementAndGet();
+        if (all && now.pingId.isEmpty() && timers.nanos() - now.since >= PING_AFTER.toNanos()) {
+            now.pingId = PING_ID_PREFIX + "-" + pings.incrementAndGet();
             FullJid jid = session.address();
-            session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.question, PING), null);
+            session.deliver(Iq.of(Iq.Type.GET, Jid.of(jid.domain()), jid, now.pingId, PING), null);
         }
-        later(session, account, now, all ? pause(session) : BREATH);
+        later(session, account, now, all ? pause(session) : BACKPRESSURE_DELAY);
     }
 
     /**
      * Returns false if the session accepts no more stanzas. A message that cannot be decoded, or whose sender has been
      * blocked since, is dropped silently.
      */
-    private boolean give(ClientSession session, @Nullable OfflineMessage kept) {
-        if (kept == null || route.screened(kept.message(), null) != null) {
+    private boolean deliver(ClientSession session, @Nullable OfflineMessage kept) {
+        if (kept == null || route.applyFilters(kept.message(), null) != null) {
             return true;
         }
         // Deliver it as a copy, so that it is not rerouted if the session ends. It stays in the store until it is
@@ -294,37 +297,37 @@ final class OfflineDelivery implements Directory.Listener {
         if (binding == null || !(endpoints.get(binding.session()) instanceof ClientSession session)) {
             return;
         }
-        Taking now = taking.get(session.id());
-        if (now == null || !now.question.equals(answer.id())) {
+        SessionDelivery now = deliveries.get(session.id());
+        if (now == null || !now.pingId.equals(answer.id())) {
             return;
         }
         remove(session, account, now);
     }
 
     /** Deletes the messages that the client has read. */
-    private void remove(ClientSession session, String account, Taking now) {
+    private void remove(ClientSession session, String account, SessionDelivery now) {
         Set<String> read = now.sent;
-        now.question = "";
+        now.pingId = "";
         now.busy = true;
         store.remove(read)
                 .whenComplete((outcome, failed) -> session.onLoop(() -> {
                     now.busy = false;
-                    if (failed == null && !session.isClosed() && isTaker(account, session.id())) {
+                    if (failed == null && !session.isClosed() && canReceive(account, session.id())) {
                         now.sent = Set.of();
                         send(session, account, now);
                     } else {
-                        taking.remove(session.id());
+                        deliveries.remove(session.id());
                     }
                 }));
     }
 
     /** Releases the claim when no messages are left. A message that is stored later starts a new delivery. */
     private void finish(ClientSession session, String account) {
-        taking.remove(session.id());
+        deliveries.remove(session.id());
         Row row = tables.get(CLAIMS, account);
         if (row != null && session.id().equals(new String(row.value(), StandardCharsets.UTF_8))) {
             tables.commit(Change.of().delete(CLAIMS, account, row.version()).build())
-                    .whenComplete((outcome, failed) -> look(account));
+                    .whenComplete((outcome, failed) -> check(account));
         }
     }
 }

@@ -12,15 +12,15 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
-import org.trestle.xmpp.session.Unwritten;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.xml.Element;
  * limits.
  */
 public final class OfflineFeature implements Feature {
-    private static final StanzaError NOT_KEPT = StanzaError.of(
+    private static final StanzaError NOT_STORED = StanzaError.of(
             StanzaError.Condition.RECIPIENT_UNAVAILABLE,
             "the recipient is offline, and the cluster could not store the message; try again");
 
@@ -43,7 +43,7 @@ public final class OfflineFeature implements Feature {
 
     private final OfflineLimits limits;
     private final AtomicLong numbers = new AtomicLong();
-    private volatile boolean over;
+    private volatile boolean closed;
 
     public OfflineFeature() {
         this(OfflineLimits.DEFAULT);
@@ -65,17 +65,17 @@ public final class OfflineFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureSite site = context.site();
+        FeatureServices site = context.services();
         MeterRegistry registry = site.registry();
         OfflineStore store = new OfflineStore(site.cluster().tables(), limits, site.accounts()::isTemporary, registry);
         OfflineDelivery delivery = new OfflineDelivery(context, store);
         context.disco("msgoffline", Scope.SERVER);
-        context.unreceived((message, account, sender) -> take(context, store, message, account, sender));
-        context.available(delivery::available);
-        context.answers(OfflineDelivery.QUESTION, delivery::answered);
-        over = false;
-        context.untilClosed(() -> over = true);
-        context.untilClosed(store.follow(delivery::look));
+        context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
+        context.onAvailable(delivery::available);
+        context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);
+        closed = false;
+        context.untilClosed(() -> closed = true);
+        context.untilClosed(store.watch(delivery::check));
         context.untilClosed(site.cluster().directory().listen(delivery));
         gauge(context, Gauge.builder("xmpp.offline.bytes", store, OfflineStore::total));
         gauge(context, Gauge.builder("xmpp.offline.messages", store, OfflineStore::messages));
@@ -83,14 +83,18 @@ public final class OfflineFeature implements Feature {
 
     /** Removes the gauge on shutdown, because a restarted XMPP service registers its own. */
     private static void gauge(FeatureContext context, Gauge.Builder<OfflineStore> builder) {
-        MeterRegistry registry = context.site().registry();
+        MeterRegistry registry = context.services().registry();
         Gauge gauge = builder.register(registry);
         context.untilClosed(() -> registry.remove(gauge));
     }
 
-    private boolean take(
-            FeatureContext context, OfflineStore store, Message message, BareJid account, @Nullable Source sender) {
-        if (!context.site().accounts().exists(account.toString())) {
+    private boolean storeMessage(
+            FeatureContext context,
+            OfflineStore store,
+            Message message,
+            BareJid account,
+            @Nullable StanzaSource sender) {
+        if (!context.services().accounts().exists(account.toString())) {
             return false;
         }
         OfflineRules.Verdict verdict = OfflineRules.of(message);
@@ -100,26 +104,26 @@ public final class OfflineFeature implements Feature {
         boolean dated = sender == null && message.child("delay", "urn:xmpp:delay") != null;
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,
-                id(context.site(), message, account),
+                id(context.services(), message, account),
                 new OfflineMessage(
-                        message, context.site().timers().now(), dated, isRestricted(context.site(), message)),
+                        message, context.services().timers().now(), dated, isRestricted(context.services(), message)),
                 sender);
         if (kept == null) {
             return false;
         }
         if (sender instanceof Endpoint endpoint) {
-            endpoint.until(kept);
+            endpoint.deferAckUntil(kept);
         }
         kept.whenComplete((outcome, failed) -> {
             if (failed != null && sender instanceof Endpoint endpoint && endpoint.willResend()) {
                 return;
             }
             if (failed != null
-                    && (Unwritten.full(failed)
-                            || isHeard(sender, context)
-                            || !context.switchboard().later(message))) {
-                refuse(context.switchboard(), message, sender, Unwritten.full(failed) ? FULL : NOT_KEPT);
-            } else if (failed == null && !context.site().accounts().exists(account.toString())) {
+                    && (CommitErrors.isStateFull(failed)
+                            || canBounce(sender, context)
+                            || !context.router().routeWhenServing(message))) {
+                refuse(context.router(), message, sender, CommitErrors.isStateFull(failed) ? FULL : NOT_STORED);
+            } else if (failed == null && !context.services().accounts().exists(account.toString())) {
                 store.remove(store.of(account.toString()).stream().map(Row::key).toList());
             }
         });
@@ -130,7 +134,7 @@ public final class OfflineFeature implements Feature {
      * Returns whether the sender is an anonymous user, a guest, or an occupant of a room, who may be either. A room itself
      * is trusted, because it marks what it sends on behalf of such users as not to be stored.
      */
-    private static boolean isRestricted(FeatureSite site, Message message) {
+    private static boolean isRestricted(FeatureServices site, Message message) {
         Jid from = message.from();
         return from != null
                 && (from instanceof FullJid || site.domains().test(from.domain()))
@@ -141,21 +145,21 @@ public final class OfflineFeature implements Feature {
      * Returns whether an error could still reach the sender. If not, this node is responsible for the message and must
      * retry; the node may be stopping or have lost its quorum.
      */
-    private boolean isHeard(@Nullable Source sender, FeatureContext context) {
+    private boolean canBounce(@Nullable StanzaSource sender, FeatureContext context) {
         return sender instanceof Endpoint endpoint
                 ? !endpoint.isClosed()
-                : !over && context.site().cluster().serving();
+                : !closed && context.services().cluster().serving();
     }
 
-    private static void refuse(Switchboard switchboard, Message message, @Nullable Source sender, StanzaError why) {
+    private static void refuse(StanzaRouter router, Message message, @Nullable StanzaSource sender, StanzaError why) {
         Stanza error = why.error(message);
         if (error == null) {
             return;
         }
         if (sender instanceof Endpoint endpoint) {
-            endpoint.onLoop(() -> switchboard.route(error, null));
+            endpoint.onLoop(() -> router.route(error, null));
         } else {
-            switchboard.route(error, null);
+            router.route(error, null);
         }
     }
 
@@ -163,7 +167,7 @@ public final class OfflineFeature implements Feature {
      * Returns the ID that the account has assigned to the message (XEP-0359), or otherwise an ID generated by this
      * node.
      */
-    private String id(FeatureSite site, Message message, BareJid account) {
+    private String id(FeatureServices site, Message message, BareJid account) {
         for (Element child : message.children()) {
             if (child.is("stanza-id", "urn:xmpp:sid:0") && account.toString().equals(child.attribute("by"))) {
                 String id = child.attribute("id");

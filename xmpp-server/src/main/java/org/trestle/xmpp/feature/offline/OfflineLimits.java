@@ -8,9 +8,9 @@ package org.trestle.xmpp.feature.offline;
  * @param messages the messages per account
  * @param bytes the bytes per account
  * @param total the bytes for all accounts, which every node holds in memory
- * @param underWay the bytes that this node has submitted and that are not committed yet
+ * @param inFlight the bytes that this node has submitted and that are not committed yet
  */
-record OfflineLimits(int messages, int bytes, long total, long underWay) {
+record OfflineLimits(int messages, int bytes, long total, long inFlight) {
     static final OfflineLimits DEFAULT = new OfflineLimits(200, 1024 * 1024, 128L * 1024 * 1024, 8L * 1024 * 1024);
 
     // Messages from anonymous users and guests have their own quota for each account, on top of the account's.
@@ -21,5 +21,5 @@ record OfflineLimits(int messages, int bytes, long total, long underWay) {
     static final int RESTRICTED_PERCENT = 10;
 
     /** The maximum payload of a stored message in bytes, which is what fits into a row. */
-    static final int BIGGEST = 256 * 1024;
+    static final int MAX_PAYLOAD_BYTES = 256 * 1024;
 }

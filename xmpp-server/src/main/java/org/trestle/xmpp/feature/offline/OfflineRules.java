@@ -20,10 +20,10 @@ final class OfflineRules {
     private OfflineRules() {}
 
     static Verdict of(Message message) {
-        if (ChatStates.areAll(message.children())) {
+        if (ChatStates.hasNoOtherContent(message.children())) {
             return Verdict.FORGET;
         }
         boolean unwanted = message.child("no-store", HINTS) != null;
-        return unwanted || message.payload().length > OfflineLimits.BIGGEST ? Verdict.REFUSE : Verdict.KEEP;
+        return unwanted || message.payload().length > OfflineLimits.MAX_PAYLOAD_BYTES ? Verdict.REFUSE : Verdict.KEEP;
     }
 }

@@ -25,21 +25,21 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Source;
+import org.trestle.xmpp.session.StanzaSource;
 
 /**
  * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID, so a message that
  * returns from the queue of a failed session is not stored twice. Thread-safe.
  */
 final class OfflineStore {
-    static final String TABLE = Accounts.BELONGINGS + "offline";
+    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "offline";
 
     private static final int ROW_OVERHEAD_BYTES = 300;
 
     /** The messages of one account that have been submitted but not committed. */
-    private record UnderWay(int messages, long bytes) {
-        UnderWay plus(int more, long moreBytes) {
-            return new UnderWay(messages + more, bytes + moreBytes);
+    private record InFlight(int messages, long bytes) {
+        InFlight plus(int more, long moreBytes) {
+            return new InFlight(messages + more, bytes + moreBytes);
         }
     }
 
@@ -49,10 +49,10 @@ final class OfflineStore {
     /** @param temporary whether the sender or the recipient is an anonymous user or a guest */
     private record Size(int bytes, boolean temporary) {}
 
-    private static final UnderWay NOTHING = new UnderWay(0, 0);
+    private static final InFlight NOTHING = new InFlight(0, 0);
 
     /** Whether another message can be stored, or which limit prevents it. */
-    private enum Room {
+    private enum Capacity {
         YES,
         ACCOUNT_FULL,
         SERVER_FULL,
@@ -61,8 +61,8 @@ final class OfflineStore {
 
     private final Tables tables;
     private final OfflineLimits limits;
-    private final Map<Quota, UnderWay> underWay = new ConcurrentHashMap<>();
-    private final AtomicLong underWayBytes = new AtomicLong();
+    private final Map<Quota, InFlight> inFlight = new ConcurrentHashMap<>();
+    private final AtomicLong inFlightBytes = new AtomicLong();
     // The size of each row, from which the totals are maintained.
     private final Map<String, Size> sizes = new ConcurrentHashMap<>();
     private final AtomicLong total = new AtomicLong();
@@ -88,7 +88,7 @@ final class OfflineStore {
      * Watches the table, and calls {@code added} with the account of each new message on the thread that applies the
      * log.
      */
-    Subscription follow(Consumer<String> added) {
+    Subscription watch(Consumer<String> added) {
         Subscription subscription = tables.watch(TABLE, (before, after) -> {
             Row row = after == null ? before : after;
             if (row != null) {
@@ -164,22 +164,23 @@ final class OfflineStore {
      *     and fails if it may not have been
      */
     @Nullable
-    CompletionStage<Tables.Outcome> add(BareJid account, String id, OfflineMessage message, @Nullable Source sender) {
+    CompletionStage<Tables.Outcome> add(
+            BareJid account, String id, OfflineMessage message, @Nullable StanzaSource sender) {
         byte[] value = message.encode();
         Quota quota = new Quota(account.toString(), message.restricted());
         Size size = size(quota.account(), value);
-        Room room = reserve(quota, size);
-        if (room != Room.YES) {
+        Capacity capacity = reserve(quota, size);
+        if (capacity != Capacity.YES) {
             refused.increment();
-            if (room == Room.SERVER_FULL && size.temporary()) {
+            if (capacity == Capacity.SERVER_FULL && size.temporary()) {
                 temporaryRefusals.increment();
             }
-            return switch (room) {
+            return switch (capacity) {
                 case SERVER_FULL ->
                     CompletableFuture.failedFuture(new StateFullException(
                             "offline messages have reached their total limit of " + limits.total() + " bytes"));
                 case BUSY ->
-                    CompletableFuture.failedFuture(new ClusterUnavailableException("more than " + limits.underWay()
+                    CompletableFuture.failedFuture(new ClusterUnavailableException("more than " + limits.inFlight()
                             + " bytes of offline messages are waiting to be committed"));
                 default -> null;
             };
@@ -195,11 +196,11 @@ final class OfflineStore {
                 });
     }
 
-    private Room reserve(Quota quota, Size size) {
+    private Capacity reserve(Quota quota, Size size) {
         int bytes = size.bytes();
         long temporary = temporaryBytes.addAndGet(temporaryCharge(size));
-        UnderWay now = underWay.compute(quota, (same, before) -> (before == null ? NOTHING : before).plus(1, bytes));
-        long allUnderWay = underWayBytes.addAndGet(bytes);
+        InFlight now = inFlight.compute(quota, (same, before) -> (before == null ? NOTHING : before).plus(1, bytes));
+        long allInFlight = inFlightBytes.addAndGet(bytes);
         List<Row> rows = new ArrayList<>(tables.rows(TABLE, quota.account() + '/'));
         rows.removeIf(row -> OfflineMessage.isRestricted(row.value()) != quota.restricted());
         int maxMessages = quota.restricted() ? OfflineLimits.RESTRICTED_MESSAGES : limits.messages();
@@ -208,26 +209,26 @@ final class OfflineStore {
         for (Row row : rows) {
             kept += row.value().length;
         }
-        Room room = Room.YES;
+        Capacity capacity = Capacity.YES;
         if (rows.size() + now.messages > maxMessages || kept + now.bytes > maxBytes) {
-            room = Room.ACCOUNT_FULL;
-        } else if (total.get() + allUnderWay > limits.total() || (size.temporary() && temporary > temporaryLimit())) {
-            room = Room.SERVER_FULL;
-        } else if (allUnderWay > limits.underWay()) {
-            room = Room.BUSY;
+            capacity = Capacity.ACCOUNT_FULL;
+        } else if (total.get() + allInFlight > limits.total() || (size.temporary() && temporary > temporaryLimit())) {
+            capacity = Capacity.SERVER_FULL;
+        } else if (allInFlight > limits.inFlight()) {
+            capacity = Capacity.BUSY;
         }
-        if (room != Room.YES) {
+        if (capacity != Capacity.YES) {
             release(quota, size);
         }
-        return room;
+        return capacity;
     }
 
     private void release(Quota quota, Size size) {
         int bytes = size.bytes();
         temporaryBytes.addAndGet(-temporaryCharge(size));
-        underWayBytes.addAndGet(-bytes);
-        underWay.computeIfPresent(quota, (same, before) -> {
-            UnderWay rest = before.plus(-1, -bytes);
+        inFlightBytes.addAndGet(-bytes);
+        inFlight.computeIfPresent(quota, (same, before) -> {
+            InFlight rest = before.plus(-1, -bytes);
             return rest.messages == 0 ? null : rest;
         });
     }

@@ -17,12 +17,12 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.session.Setting;
-import org.trestle.xmpp.session.Unwritten;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -47,17 +47,17 @@ public final class RegisterFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureSite site = context.site();
-        NewAccounts fresh = new NewAccounts(site);
+        FeatureServices site = context.services();
+        NewAccounts newAccounts = new NewAccounts(site);
         context.disco(NAMESPACE, Scope.SERVER);
         context.advertise(
                 Stage.BEFORE_LOGIN,
                 () -> isOpen(site) ? Element.of("register", STREAM_FEATURE).build() : null);
-        context.stranger(
+        context.preAuthIq(
                 "query",
                 NAMESPACE,
                 (domain, request, peer) -> isOpen(site) && !context.isReserved(domain)
-                        ? fresh.answer(domain, request, peer)
+                        ? newAccounts.answer(domain, request, peer)
                         : CompletableFuture.completedFuture(refusal(
                                 request,
                                 StanzaError.of(
@@ -70,12 +70,12 @@ public final class RegisterFeature implements Feature {
         }
     }
 
-    private static boolean isOpen(FeatureSite site) {
+    private static boolean isOpen(FeatureServices site) {
         return Setting.REGISTRATION.get(site.cluster().tables()) != null;
     }
 
     /** Returns the requester's account if it is a local one. Otherwise refuses the request and returns null. */
-    private static @Nullable Jid account(FeatureSite site, IqRequest request) {
+    private static @Nullable Jid account(FeatureServices site, IqRequest request) {
         Jid from = request.iq().from();
         Jid account = from == null ? null : from.bare();
         if (account == null || account.local() == null || !site.domains().test(account.domain())) {
@@ -90,7 +90,7 @@ public final class RegisterFeature implements Feature {
         return account;
     }
 
-    private static void show(FeatureSite site, IqRequest request) {
+    private static void show(FeatureServices site, IqRequest request) {
         Jid account = account(site, request);
         if (account != null) {
             request.answer(Element.of("query", NAMESPACE)
@@ -101,7 +101,7 @@ public final class RegisterFeature implements Feature {
         }
     }
 
-    private static void change(FeatureSite site, IqRequest request) {
+    private static void change(FeatureServices site, IqRequest request) {
         Jid account = account(site, request);
         Element query = request.element();
         if (account == null) {
@@ -121,10 +121,10 @@ public final class RegisterFeature implements Feature {
      * First commits that the account expires now, then responds, and then deletes the account, which closes its
      * streams. The response is therefore reliable even if this node fails in between.
      */
-    private static void remove(FeatureSite site, String account, IqRequest request) {
-        site.accounts().endAt(account, site.timers().now()).whenComplete((done, failed) -> {
+    private static void remove(FeatureServices site, String account, IqRequest request) {
+        site.accounts().expireAt(account, site.timers().now()).whenComplete((done, failed) -> {
             if (failed != null) {
-                request.refuse(inWords(failed));
+                request.refuse(toStanzaError(failed));
                 return;
             }
             request.answer();
@@ -148,7 +148,7 @@ public final class RegisterFeature implements Feature {
                 if (failed == null) {
                     request.answer();
                 } else {
-                    request.refuse(inWords(failed));
+                    request.refuse(toStanzaError(failed));
                 }
             });
         }
@@ -168,10 +168,10 @@ public final class RegisterFeature implements Feature {
     }
 
     /** Converts a failure into an error that tells the user what to do. */
-    static StanzaError inWords(Throwable failed) {
+    static StanzaError toStanzaError(Throwable failed) {
         Throwable cause = Failures.cause(failed);
-        if (Unwritten.full(cause)) {
-            return Unwritten.error(cause, "");
+        if (CommitErrors.isStateFull(cause)) {
+            return CommitErrors.error(cause, "");
         }
         return cause instanceof AccountException
                 ? StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(cause.getMessage()))
@@ -192,12 +192,12 @@ public final class RegisterFeature implements Feature {
 
     /** Registers accounts for unauthenticated clients. */
     private static final class NewAccounts {
-        private final FeatureSite site;
-        private final RegistrationRate rate;
+        private final FeatureServices site;
+        private final RegistrationRateLimiter rate;
 
-        private NewAccounts(FeatureSite site) {
+        private NewAccounts(FeatureServices site) {
             this.site = site;
-            this.rate = new RegistrationRate(site.timers());
+            this.rate = new RegistrationRateLimiter(site.timers());
         }
 
         private CompletionStage<Stanza> answer(String domain, Iq request, InetAddress peer) {
@@ -245,7 +245,7 @@ public final class RegisterFeature implements Feature {
             return site.accounts()
                     .add(jid, password, false)
                     .<Stanza>thenApply(account -> request.result())
-                    .exceptionally(failed -> refusal(request, inWords(failed)));
+                    .exceptionally(failed -> refusal(request, toStanzaError(failed)));
         }
 
         private static CompletionStage<Stanza> done(Stanza answer) {

@@ -19,9 +19,9 @@ record Contact(
         boolean listed,
         @Nullable String name,
         List<String> groups,
-        State state,
+        SubscriptionState state,
         boolean approved,
-        @Nullable Said request) {
+        @Nullable SubscriptionContent request) {
 
     Contact {
         groups = List.copyOf(groups);
@@ -29,12 +29,12 @@ record Contact(
 
     /** Returns the record of a JID with which the account has no relation. */
     static Contact unknown(Jid jid) {
-        return new Contact(jid, false, null, List.of(), State.NONE, false, null);
+        return new Contact(jid, false, null, List.of(), SubscriptionState.NONE, false, null);
     }
 
     /** Returns whether the record is empty and need not be stored. */
     boolean isUnknown() {
-        return !listed && state == State.NONE;
+        return !listed && state == SubscriptionState.NONE;
     }
 
     /** Returns this contact as a roster item with the given name and groups. */
@@ -47,7 +47,7 @@ record Contact(
         return listed ? this : listed(null, List.of());
     }
 
-    Contact with(State next) {
+    Contact with(SubscriptionState next) {
         return next == state
                 ? this
                 : new Contact(jid, listed, name, groups, next, approved, next.in() ? request : null);
@@ -57,7 +57,7 @@ record Contact(
         return now == approved ? this : new Contact(jid, listed, name, groups, state, now, request);
     }
 
-    Contact asking(Said content) {
+    Contact asking(SubscriptionContent content) {
         return new Contact(jid, listed, name, groups, state.withIn(true), approved, content);
     }
 

@@ -19,7 +19,7 @@ final class Roster {
      *
      * @param from a bare JID
      */
-    record Notice(Presence.Type type, Jid from, Said said) {}
+    record Notice(Presence.Type type, Jid from, SubscriptionContent content) {}
 
     static final Roster EMPTY = new Roster(Map.of(), List.of());
 
@@ -47,7 +47,7 @@ final class Roster {
     }
 
     /** Returns the same contacts without notifications. */
-    Roster quiet() {
+    Roster withoutNotices() {
         return notices.isEmpty() ? this : new Roster(contacts, List.of());
     }
 

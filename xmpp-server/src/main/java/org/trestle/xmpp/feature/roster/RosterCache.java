@@ -14,7 +14,7 @@ final class RosterCache {
     private static final int ENTRY_BYTES = 256;
 
     private final long maxBytes;
-    private final Map<BareJid, Rosters.Held> rosters = new ConcurrentHashMap<>();
+    private final Map<BareJid, RosterStore.VersionedRoster> rosters = new ConcurrentHashMap<>();
 
     private final Object lock = new Object();
 
@@ -26,11 +26,11 @@ final class RosterCache {
         this.maxBytes = maxBytes;
     }
 
-    Rosters.@Nullable Held get(BareJid account) {
+    RosterStore.@Nullable VersionedRoster get(BareJid account) {
         return rosters.get(account);
     }
 
-    void put(BareJid account, Rosters.Held roster, int rowBytes) {
+    void put(BareJid account, RosterStore.VersionedRoster roster, int rowBytes) {
         synchronized (lock) {
             remove(account);
             long size = ENTRY_BYTES + (long) rowBytes * PARSED_FACTOR;

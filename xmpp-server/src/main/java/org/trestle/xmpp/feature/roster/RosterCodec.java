@@ -41,24 +41,24 @@ final class RosterCodec {
             for (Roster.Notice notice : roster.notices()) {
                 out.writeByte(TYPES.indexOf(notice.type()));
                 text(out, notice.from().toString());
-                block(out, notice.said().content().bytes());
+                block(out, notice.content().content().bytes());
             }
-            for (Said said : said(roster.contacts(), roster.notices())) {
-                text(out, said.id() == null ? "" : said.id());
-                text(out, said.lang() == null ? "" : said.lang());
+            for (SubscriptionContent content : content(roster.contacts(), roster.notices())) {
+                text(out, content.id() == null ? "" : content.id());
+                text(out, content.lang() == null ? "" : content.lang());
             }
         });
     }
 
     /** Returns the content of the pending requests, followed by that of the notices. */
-    private static List<Said> said(Collection<Contact> contacts, List<Roster.Notice> notices) {
-        List<Said> all = new ArrayList<>();
+    private static List<SubscriptionContent> content(Collection<Contact> contacts, List<Roster.Notice> notices) {
+        List<SubscriptionContent> all = new ArrayList<>();
         for (Contact contact : contacts) {
             if (contact.state().in()) {
-                all.add(contact.request() == null ? Said.NOTHING : contact.request());
+                all.add(contact.request() == null ? SubscriptionContent.NOTHING : contact.request());
             }
         }
-        notices.forEach(notice -> all.add(notice.said()));
+        notices.forEach(notice -> all.add(notice.content()));
         return all;
     }
 
@@ -75,7 +75,7 @@ final class RosterCodec {
         for (String group : contact.groups()) {
             text(out, group);
         }
-        Said request = contact.request();
+        SubscriptionContent request = contact.request();
         if (contact.state().in()) {
             block(out, request == null ? new byte[0] : request.content().bytes());
         }
@@ -91,14 +91,15 @@ final class RosterCodec {
                 contacts.put(contact.jid(), contact);
             }
             List<Roster.Notice> notices = new ArrayList<>(2);
-            int told = in.readUnsignedByte();
-            for (int i = 0; i < told; i++) {
-                notices.add(new Roster.Notice(TYPES.get(in.readUnsignedByte()), Jid.of(text(in)), said(in)));
+            int noticeCount = in.readUnsignedByte();
+            for (int i = 0; i < noticeCount; i++) {
+                notices.add(new Roster.Notice(TYPES.get(in.readUnsignedByte()), Jid.of(text(in)), content(in)));
             }
             if (in.available() > 0) {
                 contacts.replaceAll((jid, contact) ->
                         contact.state().in() ? contact.asking(named(in, contact.request())) : contact);
-                notices.replaceAll(notice -> new Roster.Notice(notice.type(), notice.from(), named(in, notice.said())));
+                notices.replaceAll(
+                        notice -> new Roster.Notice(notice.type(), notice.from(), named(in, notice.content())));
             }
             return new Roster(contacts, notices);
         });
@@ -106,7 +107,7 @@ final class RosterCodec {
 
     private static Contact contact(DataInputStream in) throws IOException {
         int flags = in.readByte();
-        State state = State.of(in.readUnsignedByte());
+        SubscriptionState state = SubscriptionState.of(in.readUnsignedByte());
         Jid jid = Jid.of(text(in));
         @Nullable String name = (flags & NAMED) == 0 ? null : text(in);
         int size = in.readUnsignedByte();
@@ -114,20 +115,20 @@ final class RosterCodec {
         for (int i = 0; i < size; i++) {
             groups.add(text(in));
         }
-        Said request = state.in() ? said(in) : null;
+        SubscriptionContent request = state.in() ? content(in) : null;
         return new Contact(jid, (flags & LISTED) != 0, name, groups, state, (flags & APPROVED) != 0, request);
     }
 
-    private static Said said(DataInputStream in) throws IOException {
-        return new Said(null, null, Payload.of(block(in)));
+    private static SubscriptionContent content(DataInputStream in) throws IOException {
+        return new SubscriptionContent(null, null, Payload.of(block(in)));
     }
 
-    private static Said named(DataInputStream in, @Nullable Said before) {
+    private static SubscriptionContent named(DataInputStream in, @Nullable SubscriptionContent before) {
         try {
             String id = text(in);
             String lang = text(in);
             Payload content = before == null ? Payload.EMPTY : before.content();
-            return new Said(id.isEmpty() ? null : id, lang.isEmpty() ? null : lang, content);
+            return new SubscriptionContent(id.isEmpty() ? null : id, lang.isEmpty() ? null : lang, content);
         } catch (IOException cut) {
             throw new UncheckedIOException(cut);
         }

@@ -4,7 +4,7 @@ import org.trestle.xmpp.feature.AccountsOnly;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
@@ -28,22 +28,22 @@ public final class RosterFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureSite site = context.site();
+        FeatureServices site = context.services();
         RosterMeters meters = new RosterMeters(site.registry());
         RosterLimits limits = RosterLimits.DEFAULT;
-        Rosters rosters = new Rosters(site.cluster().tables(), limits, meters);
-        RosterRequests requests = new RosterRequests(site, context.switchboard(), rosters, limits, meters);
+        RosterStore rosters = new RosterStore(site.cluster().tables(), limits, meters);
+        RosterRequestHandler requests = new RosterRequestHandler(site, context.router(), rosters, limits, meters);
         context.iq(Iq.Type.GET, "query", NAMESPACE, Scope.ACCOUNT, requests::get);
         context.iq(Iq.Type.SET, "query", NAMESPACE, Scope.ACCOUNT, new AccountsOnly(site.accounts(), requests::set));
         context.disco(NAMESPACE, Scope.SERVER);
-        context.rosters(account -> RosterRequests.listed(rosters.of(account), null));
+        context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);
-        RosterChanges changes = new RosterChanges(site, context.switchboard(), rosters, meters);
-        SubscriptionRules rules = new SubscriptionRules(site, context.switchboard(), rosters, limits, meters, changes);
+        RosterNotifier changes = new RosterNotifier(site, context.router(), rosters, meters);
+        SubscriptionRules rules = new SubscriptionRules(site, context.router(), rosters, limits, meters, changes);
         context.presence(rules, rules::inbound);
-        EndedAccounts ended = new EndedAccounts(site, rosters);
-        context.untilClosed(site.cluster().tables().watch(Rosters.TABLE, ended::changed));
-        context.untilClosed(site.cluster().tables().watch(Rosters.TABLE, changes::changed));
+        DeletedRosterHandler ended = new DeletedRosterHandler(site, rosters);
+        context.untilClosed(site.cluster().tables().watch(RosterStore.TABLE, ended::changed));
+        context.untilClosed(site.cluster().tables().watch(RosterStore.TABLE, changes::changed));
     }
 }

@@ -17,11 +17,11 @@ import org.trestle.xmpp.stanza.StanzaError;
 
 /** Imports contacts from another server in bulk, with one command per roster. Thread-safe. */
 public final class RosterImport {
-    private final Rosters rosters;
+    private final RosterStore rosters;
 
     /** Clients are notified of imported changes as of any other, but the changes are not counted in the metrics. */
     public RosterImport(Tables tables) {
-        rosters = new Rosters(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
+        rosters = new RosterStore(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
     }
 
     /**
@@ -60,7 +60,8 @@ public final class RosterImport {
     private static Roster with(Roster roster, Collection<BareJid> contacts) {
         Roster all = roster;
         for (BareJid contact : contacts) {
-            all = all.with(all.contact(contact).inRoster().with(State.BOTH).approved(false));
+            all = all.with(
+                    all.contact(contact).inRoster().with(SubscriptionState.BOTH).approved(false));
         }
         return all;
     }
@@ -73,7 +74,9 @@ public final class RosterImport {
      */
     public CompletionStage<Boolean> both(BareJid account, Collection<BareJid> contacts) {
         return rosters.change(
-                        account, null, (mine, none) -> new Draft(with(mine, contacts), none, false, List.of(), null))
+                        account,
+                        null,
+                        (mine, none) -> new RosterUpdate(with(mine, contacts), none, false, List.of(), null))
                 .thenApply(draft -> draft.refusal() == null);
     }
 }

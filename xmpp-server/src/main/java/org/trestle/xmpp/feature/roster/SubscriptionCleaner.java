@@ -34,7 +34,7 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
                 .map(name -> octets(name.getBytes(StandardCharsets.UTF_8)))
                 .toList();
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
-        for (Row row : tables.rows(Rosters.TABLE)) {
+        for (Row row : tables.rows(RosterStore.TABLE)) {
             boolean candidate =
                     names.size() > MAX_SEARCHED_NAMES || encoded.stream().anyMatch(octets(row.value())::contains);
             if (candidate && cleaned(row, deleted) != null) {
@@ -49,7 +49,7 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
     }
 
     private CompletionStage<Void> clean(String account, Predicate<String> deleted, int conflicts) {
-        Row row = tables.get(Rosters.TABLE, account);
+        Row row = tables.get(RosterStore.TABLE, account);
         Roster cleaned = row == null ? null : cleaned(row, deleted);
         if (row == null || cleaned == null) {
             return CompletableFuture.completedFuture(null);
@@ -59,7 +59,7 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
                     "the roster of " + account + " changes too often to be updated; try again"));
         }
         return tables.commit(Change.of()
-                        .put(Rosters.TABLE, account, RosterCodec.encode(cleaned), row.version())
+                        .put(RosterStore.TABLE, account, RosterCodec.encode(cleaned), row.version())
                         .build())
                 .thenComposeAsync(outcome -> clean(account, deleted, outcome.applied() ? 0 : conflicts + 1), executor);
     }
@@ -68,16 +68,16 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
     private static @Nullable Roster cleaned(Row row, Predicate<String> deleted) {
         Roster roster;
         try {
-            roster = RosterCodec.decode(row.value()).quiet();
+            roster = RosterCodec.decode(row.value()).withoutNotices();
         } catch (UnreadableException unreadable) {
             return null; // An unreadable roster is treated as empty everywhere, so it grants nothing.
         }
         for (Contact contact : roster.contacts()) {
-            if ((contact.state() != State.NONE || contact.approved())
+            if ((contact.state() != SubscriptionState.NONE || contact.approved())
                     && deleted.test(contact.jid().bare().toString())) {
                 Roster next = roster.with(contact.approved(false));
                 for (Presence.Type type : List.of(Presence.Type.UNSUBSCRIBE, Presence.Type.UNSUBSCRIBED)) {
-                    next = Subscriptions.received(next, contact.jid(), type, Said.NOTHING)
+                    next = SubscriptionTransitions.received(next, contact.jid(), type, SubscriptionContent.NOTHING)
                             .roster();
                 }
                 return next;

@@ -7,7 +7,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.feature.AccountsOnly;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Availability;
@@ -15,8 +15,8 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.Source;
-import org.trestle.xmpp.session.Switchboard;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -25,29 +25,29 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 /**
  * Broadcasts and probes presence according to the roster, and applies subscription stanzas. The rosters of two local
  * accounts change in one command, so the subscription stanza between them is never routed; their clients receive it
- * with the change (see {@link RosterChanges}).
+ * with the change (see {@link RosterNotifier}).
  */
 final class SubscriptionRules implements PresenceRules {
     private final Directory directory;
     private final Accounts accounts;
     private final LocalDomains domains;
-    private final Switchboard switchboard;
-    private final Rosters rosters;
+    private final StanzaRouter router;
+    private final RosterStore rosters;
     private final RosterLimits limits;
     private final RosterMeters meters;
-    private final RosterChanges changes;
+    private final RosterNotifier changes;
 
     SubscriptionRules(
-            FeatureSite site,
-            Switchboard switchboard,
-            Rosters rosters,
+            FeatureServices site,
+            StanzaRouter router,
+            RosterStore rosters,
             RosterLimits limits,
             RosterMeters meters,
-            RosterChanges changes) {
+            RosterNotifier changes) {
         this.directory = site.cluster().directory();
         this.accounts = site.accounts();
         this.domains = site.domains();
-        this.switchboard = switchboard;
+        this.router = router;
         this.rosters = rosters;
         this.limits = limits;
         this.meters = meters;
@@ -55,7 +55,7 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     @Override
-    public void returned(ClientSession session) {
+    public void migrated(ClientSession session) {
         changes.returned(session);
     }
 
@@ -69,30 +69,31 @@ final class SubscriptionRules implements PresenceRules {
      * subscription requests (3.1.2, 3.1.3).
      */
     @Override
-    public void announced(ClientSession session, Presence presence, boolean initial) {
+    public void broadcast(ClientSession session, Presence presence, boolean initial) {
         BareJid account = session.address().bareJid();
         boolean begins = initial && presence.type() == Presence.Type.AVAILABLE;
         for (Contact contact : rosters.of(account).roster().contacts()) {
-            State state = contact.state();
+            SubscriptionState state = contact.state();
             if (state.from()) {
-                switchboard.route(presence.withTo(contact.jid()), session);
+                router.route(presence.withTo(contact.jid()), session);
             }
             if (begins && state.to()) {
-                ask(session, contact.jid());
+                probe(session, contact.jid());
             }
             if (begins && state.out() && !isAccount(contact.jid())) {
-                switchboard.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
+                router.route(Presence.of(Presence.Type.SUBSCRIBE, account, contact.jid()), session);
             }
             if (begins && state.in()) {
-                Said said = contact.request() == null ? Said.NOTHING : contact.request();
+                SubscriptionContent content =
+                        contact.request() == null ? SubscriptionContent.NOTHING : contact.request();
                 session.deliver(
                         new Presence(
                                 Presence.Type.SUBSCRIBE,
                                 account,
                                 contact.jid(),
-                                said.id(),
-                                said.lang(),
-                                said.content()),
+                                content.id(),
+                                content.lang(),
+                                content.content()),
                         null);
             }
         }
@@ -106,14 +107,14 @@ final class SubscriptionRules implements PresenceRules {
      * Probes a contact. For a local account, only the resources that the directory lists as available are probed, each
      * directly, and no unavailable presence is generated for the others.
      */
-    private void ask(ClientSession session, Jid contact) {
+    private void probe(ClientSession session, Jid contact) {
         if (!(contact instanceof BareJid account) || !isAccount(contact)) {
-            switchboard.route(Presence.of(Presence.Type.PROBE, session.address(), contact), session);
+            router.route(Presence.of(Presence.Type.PROBE, session.address(), contact), session);
             return;
         }
         for (Binding binding : directory.bindings(account.toString())) {
             if (Availability.isAvailable(binding)) {
-                switchboard.route(
+                router.route(
                         Presence.of(Presence.Type.PROBE, session.address(), account.withResource(binding.resource())),
                         session);
             }
@@ -135,14 +136,14 @@ final class SubscriptionRules implements PresenceRules {
         }
         Object turn = new Object();
         session.hold(turn);
-        CompletionStage<Draft> changed =
+        CompletionStage<RosterUpdate> changed =
                 rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs));
         session.pending(stamped, changed);
-        session.until(changed.whenComplete((draft, failed) -> session.afterwards(() -> {
+        session.deferAckUntil(changed.whenComplete((draft, failed) -> session.runLater(() -> {
             session.release(turn);
             StanzaError refusal = failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
             if (refusal == null) {
-                draft.onward().forEach(stanza -> switchboard.route(stanza, session));
+                draft.onward().forEach(stanza -> router.route(stanza, session));
             } else if (!session.willResend()) {
                 refuse(session, stamped, refusal);
             }
@@ -156,25 +157,27 @@ final class SubscriptionRules implements PresenceRules {
         }
     }
 
-    private Draft sent(Presence stanza, BareJid account, Jid to, @Nullable BareJid other, Roster mine, Roster theirs) {
+    private RosterUpdate sent(
+            Presence stanza, BareJid account, Jid to, @Nullable BareJid other, Roster mine, Roster theirs) {
         Presence.Type type = stanza.type();
-        Subscriptions.Step step = Subscriptions.outbound(mine.contact(to), type);
+        SubscriptionTransitions.Step step = SubscriptionTransitions.outbound(mine.contact(to), type);
         Roster own = mine.with(step.contact());
-        if (!step.goesOn()) {
-            return Draft.of(own, theirs);
+        if (!step.forwarded()) {
+            return RosterUpdate.of(own, theirs);
         }
         if (other == null) {
-            return new Draft(own, theirs, false, List.of(stanza), null);
+            return new RosterUpdate(own, theirs, false, List.of(stanza), null);
         }
         if (!exists(other)) {
-            return Draft.of(own, theirs);
+            return RosterUpdate.of(own, theirs);
         }
-        Subscriptions.Received received = Subscriptions.received(theirs, account, type, kept(stanza));
+        SubscriptionTransitions.Received received =
+                SubscriptionTransitions.received(theirs, account, type, storedContent(stanza));
         if (received.answer() != null) {
-            own = Subscriptions.received(own, to, received.answer(), Said.NOTHING)
+            own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionContent.NOTHING)
                     .roster();
         }
-        return new Draft(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
+        return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
     }
 
     /** Returns whether the account exists. The sender must not be able to tell (RFC 6121 8.5.1). */
@@ -185,17 +188,17 @@ final class SubscriptionRules implements PresenceRules {
                 || (!directory.bindings(key).isEmpty() && !accounts.isAnonymous(key));
     }
 
-    private Said kept(Presence stanza) {
-        Said said = Said.of(stanza, limits.request());
-        if (said == null) {
+    private SubscriptionContent storedContent(Presence stanza) {
+        SubscriptionContent content = SubscriptionContent.of(stanza, limits.request());
+        if (content == null) {
             meters.refused(RosterMeters.Limit.REQUEST);
-            return Said.NOTHING;
+            return SubscriptionContent.NOTHING;
         }
-        return said;
+        return content;
     }
 
     /** Handles subscriptions and probes from senders that are not local accounts: components and their users. */
-    boolean inbound(Presence presence, BareJid account, @Nullable Source sender) {
+    boolean inbound(Presence presence, BareJid account, @Nullable StanzaSource sender) {
         Jid from = presence.from();
         if (from == null) {
             return false;
@@ -209,10 +212,10 @@ final class SubscriptionRules implements PresenceRules {
         if (exists(account)) {
             Jid contact = from.bare();
             rosters.change(account, null, (roster, none) -> {
-                        Subscriptions.Received received =
-                                Subscriptions.received(roster, contact, presence.type(), kept(presence));
+                        SubscriptionTransitions.Received received = SubscriptionTransitions.received(
+                                roster, contact, presence.type(), storedContent(presence));
                         Presence.Type answer = received.answer();
-                        return new Draft(
+                        return new RosterUpdate(
                                 received.roster(),
                                 none,
                                 false,
@@ -224,13 +227,13 @@ final class SubscriptionRules implements PresenceRules {
         return true;
     }
 
-    private void onward(Draft draft, Presence asked, @Nullable Source sender) {
+    private void onward(RosterUpdate draft, Presence asked, @Nullable StanzaSource sender) {
         if (sender instanceof Endpoint endpoint) {
             endpoint.onLoop(() -> {
-                draft.onward().forEach(stanza -> switchboard.route(stanza, null));
+                draft.onward().forEach(stanza -> router.route(stanza, null));
                 Stanza error = draft.refusal() == null ? null : draft.refusal().error(asked);
                 if (error != null) {
-                    switchboard.route(error, null);
+                    router.route(error, null);
                 }
             });
         }
@@ -240,7 +243,7 @@ final class SubscriptionRules implements PresenceRules {
      * The server answers a probe for an account without an available resource; available resources answer it themselves
      * (RFC 6121 4.3.2).
      */
-    private boolean probed(Jid from, BareJid account, @Nullable Source sender) {
+    private boolean probed(Jid from, BareJid account, @Nullable StanzaSource sender) {
         Contact contact = rosters.of(account).roster().contact(from.bare());
         if (contact.state().from()) {
             for (Binding binding : directory.bindings(account.toString())) {
@@ -248,11 +251,11 @@ final class SubscriptionRules implements PresenceRules {
                     return false;
                 }
             }
-            switchboard.route(Presence.of(Presence.Type.UNAVAILABLE, account, from), sender);
+            router.route(Presence.of(Presence.Type.UNAVAILABLE, account, from), sender);
             return true;
         }
         if (contact.listed() && !isAccount(from.bare())) {
-            switchboard.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, from.bare()), sender);
+            router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, from.bare()), sender);
         }
         return false;
     }

@@ -19,7 +19,7 @@ import org.trestle.xmpp.xml.Element;
  * which is the same for all its resources, for carbons and in the offline store. The ID is appended to the bytes of the
  * message; only a message that already has an ID is parsed.
  */
-public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
+public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
     static final String NAMESPACE = "urn:xmpp:sid:0";
 
     private static final byte[] START = ascii("<stanza-id xmlns='" + NAMESPACE + "' id='");
@@ -42,25 +42,25 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamp {
 
     /** Removes IDs that claim to be by this account (XEP-0359 5.2), and the other elements that only its server adds. */
     @Override
-    public Message cleaned(Message message, BareJid account) {
+    public Message sanitized(Message message, BareJid account) {
         Payload content = ReservedElements.ofAccount(account).removeFrom(message.content());
         return content.equals(message.content()) ? message : with(message, content);
     }
 
     @Override
-    public Message marked(Message message, BareJid account) {
-        return marked(message, account, ids::write);
+    public Message stamped(Message message, BareJid account) {
+        return stamped(message, account, ids::write);
     }
 
     @Override
-    public Message markedRepeatably(Message message, BareJid account, String sequence, int number) {
-        return marked(
+    public Message stampedDeterministically(Message message, BareJid account, String sequence, int number) {
+        return stamped(
                 message,
                 account,
                 (out, at) -> UnguessableIds.derive(sequence + " " + number, message.payload(), out, at));
     }
 
-    private static Message marked(Message message, BareJid account, ObjIntConsumer<byte[]> id) {
+    private static Message stamped(Message message, BareJid account, ObjIntConsumer<byte[]> id) {
         boolean taken = message.type() == Message.Type.NORMAL || message.type() == Message.Type.CHAT;
         return !taken || isMarked(message.content(), account)
                 ? message

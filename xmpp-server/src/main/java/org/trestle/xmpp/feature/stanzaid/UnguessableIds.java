@@ -12,34 +12,34 @@ final class UnguessableIds {
     static final int LENGTH = 16;
 
     private static final int BYTES = LENGTH * 6 / 8;
-    private static final int AT_ONCE = 256 * BYTES;
+    private static final int BUFFER_BYTES = 256 * BYTES;
     private static final byte[] DIGITS =
             "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_".getBytes(StandardCharsets.US_ASCII);
 
-    private static final class Stock {
-        final byte[] bytes = new byte[AT_ONCE];
-        int used = AT_ONCE;
+    private static final class RandomBuffer {
+        final byte[] bytes = new byte[BUFFER_BYTES];
+        int used = BUFFER_BYTES;
     }
 
     private final SecureRandom random = new SecureRandom();
-    private final ThreadLocal<Stock> stocks = ThreadLocal.withInitial(Stock::new);
+    private final ThreadLocal<RandomBuffer> buffers = ThreadLocal.withInitial(RandomBuffer::new);
 
     void write(byte[] out, int at) {
-        Stock stock = stocks.get();
-        if (stock.used == AT_ONCE) {
-            random.nextBytes(stock.bytes);
-            stock.used = 0;
+        RandomBuffer buffer = buffers.get();
+        if (buffer.used == BUFFER_BYTES) {
+            random.nextBytes(buffer.bytes);
+            buffer.used = 0;
         }
         int to = at;
-        for (int from = stock.used; from < stock.used + BYTES; from += 3) {
-            int bits = (stock.bytes[from] & 0xff) << 16
-                    | (stock.bytes[from + 1] & 0xff) << 8
-                    | (stock.bytes[from + 2] & 0xff);
+        for (int from = buffer.used; from < buffer.used + BYTES; from += 3) {
+            int bits = (buffer.bytes[from] & 0xff) << 16
+                    | (buffer.bytes[from + 1] & 0xff) << 8
+                    | (buffer.bytes[from + 2] & 0xff);
             for (int shift = 18; shift >= 0; shift -= 6) {
                 out[to++] = DIGITS[bits >> shift & 63];
             }
         }
-        stock.used += BYTES;
+        buffer.used += BYTES;
     }
 
     /** Writes an ID that depends only on its inputs. It is as hard to guess as {@code secret}, and does not reveal it. */

@@ -29,7 +29,7 @@ public final class TimeFeature implements Feature {
                         .child("tzo", "+00:00")
                         .child(
                                 "utc",
-                                context.site()
+                                context.services()
                                         .timers()
                                         .now()
                                         .truncatedTo(ChronoUnit.SECONDS)

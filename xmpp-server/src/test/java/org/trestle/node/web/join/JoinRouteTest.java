@@ -27,8 +27,8 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Role;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.node.people.FakeQuestions;
-import org.trestle.node.web.Door;
+import org.trestle.node.sessions.FakeNodeRpc;
+import org.trestle.node.web.TestHttpServer;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -47,12 +47,12 @@ final class JoinRouteTest {
     private final TableAccounts accounts = new TableAccounts(new LocalTables(), derivation, () -> NOW);
     private final AtomicLong nanos = new AtomicLong();
     private final List<Element> asked = new CopyOnWriteArrayList<>();
-    private final FakeQuestions second = new FakeQuestions(Map.of());
+    private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
     private Function<Element, Iq> host = this::planning;
-    private Door door;
+    private TestHttpServer listener;
 
-    private static CallSearch.Bridges bridge(String domain, Function<Iq, Iq> answer) {
-        return new CallSearch.Bridges(
+    private static CallLocator.LocalBridges bridge(String domain, Function<Iq, Iq> answer) {
+        return new CallLocator.LocalBridges(
                 () -> List.of(DomainJid.of(domain)),
                 (component, content) -> CompletableFuture.completedFuture(
                         answer.apply(Iq.of(Iq.Type.SET, DomainJid.of("example.com"), component, "1", content))));
@@ -60,22 +60,22 @@ final class JoinRouteTest {
 
     @BeforeEach
     void open() throws Exception {
-        new CallSearch(second, JoinRouteTest::status, bridge("cb2.example.com", request -> {
+        new CallLocator(second, JoinRouteTest::status, bridge("cb2.example.com", request -> {
             Element join = request.children().get(0);
             asked.add(join);
             return host.apply(join);
         }));
-        CallSearch search = new CallSearch(
-                new FakeQuestions(Map.of(SECOND, second)),
+        CallLocator search = new CallLocator(
+                new FakeNodeRpc(Map.of(SECOND, second)),
                 JoinRouteTest::status,
                 bridge("cb1.example.com", request -> refused(Condition.SERVICE_UNAVAILABLE)));
-        door = new Door(new JoinRoute(
-                search, accounts, new OtherNodes(() -> List.of("xmpp2.example.com")), () -> NOW, nanos::get));
+        listener = new TestHttpServer(new JoinRoute(
+                search, accounts, new FailoverHosts(() -> List.of("xmpp2.example.com")), () -> NOW, nanos::get));
     }
 
     @AfterEach
     void close() {
-        door.close();
+        listener.close();
         derivation.close();
     }
 
@@ -105,7 +105,7 @@ final class JoinRouteTest {
                 null,
                 null,
                 "1",
-                Element.of("call", CallQuestion.NAMESPACE)
+                Element.of("call", CallLookupRequest.NAMESPACE)
                         .attribute("jid", jid)
                         .attribute("name", "Planning <b>")
                         .build());
@@ -122,7 +122,7 @@ final class JoinRouteTest {
     }
 
     private HttpResponse<String> join(String call, String passcode) throws Exception {
-        return door.post("/api/join", "call=" + call + "&passcode=" + passcode);
+        return listener.post("/api/join", "call=" + call + "&passcode=" + passcode);
     }
 
     @Test
@@ -133,14 +133,16 @@ final class JoinRouteTest {
         assertTrue(answer.body().contains("\"name\":\"Planning <b>\""), answer.body());
         Matcher user = USER.matcher(answer.body());
         assertTrue(user.find(), answer.body());
-        String port = door.address().substring(door.address().lastIndexOf(':'));
+        String port = listener.address().substring(listener.address().lastIndexOf(':'));
         assertTrue(answer.body().contains("\"others\":[\"xmpp2.example.com" + port + "\"]"), answer.body());
         assertEquals(user.group(1), asked.get(0).attribute("guest"));
-        assertEquals(NOW.plus(JoinRoute.LIFE), accounts.standing(user.group(1)).expiry());
+        assertEquals(
+                NOW.plus(JoinRoute.GUEST_LIFETIME),
+                accounts.status(user.group(1)).expiry());
     }
 
     @Test
-    void whoGuessesLearnsNothingAndMakesNoAccount() throws Exception {
+    void wrongGuessRevealsNothingAndCreatesNoAccount() throws Exception {
         String pattern =
                 "\\{\"success\":false,\"case\":\"[2-9A-Z]{2}-[2-9A-Z]{4}\",\"cause\":\"call\",\"error\":\"[^\"]+\"}\n";
         for (HttpResponse<String> answer : List.of(join("88412207", ""), join("88412207", "x"), join("1", "open"))) {
@@ -148,18 +150,18 @@ final class JoinRouteTest {
             assertTrue(answer.body().matches(pattern), answer.body());
         }
         assertEquals(List.of(), accounts.list());
-        for (int i = 0; i < JoinLimits.WRONG.failures() - 3; i++) {
+        for (int i = 0; i < JoinRateLimiter.FAILED_PER_ADDRESS.failures() - 3; i++) {
             assertEquals(404, join("88412207", "x").statusCode());
         }
         int before = asked.size();
         assertEquals(429, join("88412207", "open").statusCode());
         assertEquals(before, asked.size());
-        nanos.addAndGet(JoinLimits.WRONG.recovery().toNanos());
+        nanos.addAndGet(JoinRateLimiter.FAILED_PER_ADDRESS.recovery().toNanos());
         assertEquals(200, join("88412207", "open").statusCode());
     }
 
     @Test
-    void aBridgeSendsNobodyToAnother() throws Exception {
+    void bridgeCannotRedirectToAnotherBridge() throws Exception {
         for (String elsewhere : List.of("1@cb1.example.com", "cb2.example.com", "1@cb2.example.com/x", "@")) {
             host = join -> at(elsewhere);
             assertEquals(503, join("1", "").statusCode(), elsewhere);
@@ -170,25 +172,25 @@ final class JoinRouteTest {
     }
 
     @Test
-    void whatCannotBeACallIsNotAsked() throws Exception {
+    void invalidCallIdIsNotLookedUp() throws Exception {
         for (String call : List.of("", "%3Ca%3E", "a".repeat(65), "%0A")) {
             assertEquals(400, join(call, "").statusCode(), call);
         }
         assertEquals(400, join("1", "a%00b").statusCode());
         assertEquals(400, join("1", "a".repeat(101)).statusCode());
-        assertEquals(405, door.get("/api/join").statusCode());
+        assertEquals(405, listener.get("/api/join").statusCode());
         assertTrue(asked.isEmpty());
     }
 
     @Test
-    void thePageTellsOneOfFewCauses() throws Exception {
+    void failureReportAcceptsOnlyKnownCauses() throws Exception {
         assertEquals(
                 200,
-                door.post("/api/join/trouble", "case=K7-4F2A&cause=relay&code=401")
+                listener.post("/api/join/trouble", "case=K7-4F2A&cause=relay&code=401")
                         .statusCode());
         for (String other : List.of(
                 "case=K7-4F2A&cause=relay&code=x%0Ay", "case=K7-4F2A%0A&cause=relay", "case=K7-4F2A&cause=%0A", "")) {
-            HttpResponse<String> answer = door.post("/api/join/trouble", other);
+            HttpResponse<String> answer = listener.post("/api/join/trouble", other);
             assertEquals(400, answer.statusCode(), other);
             assertFalse(answer.body().contains("\\n"), answer.body());
         }

@@ -39,7 +39,7 @@ final class OfflineMessageTest {
     }
 
     @Test
-    void whatIsNewerOrDamagedIsNoMessage() {
+    void newerOrCorruptRowsAreNotDecoded() {
         for (String unreadable : new String[] {"", "01", "0103", "02030000000102030405", "01030000000102030405"}) {
             assertNull(read(unreadable), unreadable);
         }

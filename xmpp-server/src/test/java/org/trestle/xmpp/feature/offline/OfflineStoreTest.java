@@ -28,10 +28,10 @@ final class OfflineStoreTest {
 
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
 
-    private OfflineStore store(int ofAccount, int ofAll, int underWay) {
-        OfflineLimits limits = new OfflineLimits(100, ofAccount, ofAll, underWay);
+    private OfflineStore store(int ofAccount, int ofAll, int inFlight) {
+        OfflineLimits limits = new OfflineLimits(100, ofAccount, ofAll, inFlight);
         OfflineStore store = new OfflineStore(new LocalTables(), limits, account -> false, meters);
-        store.follow(account -> {});
+        store.watch(account -> {});
         return store;
     }
 
@@ -75,7 +75,7 @@ final class OfflineStoreTest {
     }
 
     @Test
-    void whatWaitsForTheClusterPasses() {
+    void tooManyPendingWritesIsATemporaryError() {
         Throwable busy = refusal(add(store(100 * SIZE, 100 * SIZE, SIZE / 2), "bob", 1));
         assertEquals(ClusterUnavailableException.class, busy.getClass());
     }

@@ -10,7 +10,7 @@ final class RosterCacheTest {
     @Test
     void largeRostersEvictTheOldestOnes() {
         RosterCache cache = new RosterCache(1_000_000);
-        Rosters.Held roster = new Rosters.Held(1, Roster.EMPTY);
+        RosterStore.VersionedRoster roster = new RosterStore.VersionedRoster(1, Roster.EMPTY);
         for (int i = 0; i < 10; i++) {
             cache.put(BareJid.of("user" + i + "@trestle.test"), roster, 60_000);
         }

@@ -12,7 +12,8 @@ import org.trestle.xmpp.stanza.Presence;
 
 /** Pins the stored format, which every release must read and write. */
 final class RosterCodecTest {
-    private static final Said HELLO = new Said("i", "de", Payload.of(new byte[] {'<', 'x', '/', '>'}));
+    private static final SubscriptionContent HELLO =
+            new SubscriptionContent("i", "de", Payload.of(new byte[] {'<', 'x', '/', '>'}));
     private static final String BYTES =
             "0100000002030300036140620006c384f09f998202000167000168040800036340640000043c782f3e0103000365406600043c782f3e0001690002646500016900026465";
 
@@ -25,7 +26,7 @@ final class RosterCodecTest {
         Roster roster = Roster.EMPTY
                 .with(Contact.unknown(Jid.of("a@b"))
                         .listed("\u00c4\ud83d\ude42", List.of("g", "h"))
-                        .with(State.BOTH))
+                        .with(SubscriptionState.BOTH))
                 .with(Contact.unknown(Jid.of("c@d")).approved(true).asking(HELLO))
                 .with(new Roster.Notice(Presence.Type.UNSUBSCRIBED, Jid.of("e@f"), HELLO));
         assertEquals(BYTES, HexFormat.of().formatHex(RosterCodec.encode(roster)));
@@ -34,7 +35,7 @@ final class RosterCodecTest {
     }
 
     @Test
-    void whatIsNewerOrDamagedIsRefused() {
+    void newerOrCorruptRowsAreRefused() {
         assertThrows(IllegalArgumentException.class, () -> read("02" + BYTES.substring(2)));
         String first = BYTES.substring(0, BYTES.length() - 2 * 14);
         for (int cut = 0; cut < BYTES.length(); cut += 2) {

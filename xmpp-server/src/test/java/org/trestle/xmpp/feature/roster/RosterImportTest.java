@@ -23,8 +23,8 @@ final class RosterImportTest {
     private static final BareJid CAROL = BareJid.of("carol@example.com");
 
     private final LocalTables tables = new LocalTables();
-    private final Rosters rosters =
-            new Rosters(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
+    private final RosterStore rosters =
+            new RosterStore(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
     private final RosterImport contacts = new RosterImport(tables);
 
     private static <T> T done(CompletionStage<T> stage) throws Exception {
@@ -36,15 +36,17 @@ final class RosterImportTest {
         done(rosters.change(
                 ALICE,
                 null,
-                (mine, none) -> Draft.of(mine.with(mine.contact(BOB).listed("Bob", List.of("team"))), none)));
+                (mine, none) -> RosterUpdate.of(mine.with(mine.contact(BOB).listed("Bob", List.of("team"))), none)));
         long before = rosters.of(ALICE).version();
         assertTrue(done(contacts.both(ALICE, List.of(BOB, CAROL))));
         Roster roster = rosters.of(ALICE).roster();
         assertEquals(
                 List.of(BOB, CAROL),
                 roster.contacts().stream().map(Contact::jid).toList());
-        assertEquals(new Contact(BOB, true, "Bob", List.of("team"), State.BOTH, false, null), roster.contact(BOB));
-        assertEquals(State.BOTH, roster.contact(CAROL).state());
+        assertEquals(
+                new Contact(BOB, true, "Bob", List.of("team"), SubscriptionState.BOTH, false, null),
+                roster.contact(BOB));
+        assertEquals(SubscriptionState.BOTH, roster.contact(CAROL).state());
         long after = rosters.of(ALICE).version();
         assertTrue(after > before);
         assertTrue(done(contacts.both(ALICE, List.of(BOB, CAROL))));
@@ -53,7 +55,7 @@ final class RosterImportTest {
 
     /** A contact that is left out is left out in both directions. */
     @Test
-    void whoWouldHaveTooManyIsNobodysContact() throws Exception {
+    void anAccountOverTheLimitIsLeftOutInBothDirections() throws Exception {
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         for (int i = 0; i < 1_049; i++) {
             pair(wanted, ALICE, BareJid.of("u" + i + "@example.com"));

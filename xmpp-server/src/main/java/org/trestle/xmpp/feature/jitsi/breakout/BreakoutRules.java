@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.jitsi.breakout;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.jitsi.Setup;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
@@ -15,24 +15,24 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * The rules of breakout rooms. Only rooms on a meeting's list can be created, and each user has the same affiliation as
  * in the main room.
  */
-record BreakoutRules(Breakout breakout) implements RoomRules {
+record BreakoutRules(BreakoutService breakout) implements RoomRules {
 
     @Override
-    public @Nullable StanzaError founding(BareJid room, Jid founder) {
+    public @Nullable StanzaError checkCreation(BareJid room, Jid founder) {
         BareJid main = breakout.main(room);
-        return main != null && breakout.family(main).names().containsKey(room)
+        return main != null && breakout.roomList(main).names().containsKey(room)
                 ? null
                 : StanzaError.of(Condition.NOT_ALLOWED, "this breakout room does not belong to any meeting");
     }
 
     /** Applies the lobby of the main room to breakout rooms. A client that gets this error goes to the lobby. */
     @Override
-    public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid who) {
         BareJid main = breakout.main(room);
-        Setup setup = breakout.meetings().setup(room);
+        JitsiInstallation setup = breakout.meetings().setup(room);
         boolean waits = main != null
                 && setup != null
-                && !setup.isHelper(who)
+                && !setup.isServiceAccount(who)
                 && breakout.meetings().rooms().isMembersOnly(main)
                 && !affiliation(room, who).atLeast(Affiliation.MEMBER);
         return waits ? StanzaError.of(Condition.NOT_ALLOWED, "a moderator must admit you to the meeting first") : null;
@@ -41,7 +41,7 @@ record BreakoutRules(Breakout breakout) implements RoomRules {
     @Override
     public @Nullable String subject(BareJid room) {
         BareJid main = breakout.main(room);
-        return main == null ? null : breakout.family(main).names().get(room);
+        return main == null ? null : breakout.roomList(main).names().get(room);
     }
 
     @Override

@@ -11,12 +11,12 @@ import org.trestle.xmpp.stanza.StanzaError;
 /**
  * The rules of lobby rooms. The meeting's moderators also moderate the lobby, and waiting users do not see each other.
  */
-record LobbyRules(Lobby lobby) implements RoomRules {
+record LobbyRules(LobbyService lobby) implements RoomRules {
 
     @Override
-    public @Nullable StanzaError founding(BareJid room, Jid founder) {
+    public @Nullable StanzaError checkCreation(BareJid room, Jid founder) {
         BareJid meeting = lobby.meeting(room);
-        return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting) ? null : Jitsi.NOT_YET;
+        return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting) ? null : Jitsi.CREATION_RESTRICTED;
     }
 
     @Override

@@ -11,11 +11,12 @@ import org.trestle.xmpp.feature.jitsi.Json;
 record Poll(Map<String, @Nullable Object> json) {
 
     /**
-     * Creates a poll from the known fields of {@code asked}, which a client sent. Returns null if it is not a valid
+     * Creates a poll from the known fields of {@code request}, which a client sent. Returns null if it is not a valid
      * poll.
      */
-    static @Nullable Poll of(Map<String, @Nullable Object> asked, String id, Voter by) {
-        if (!(asked.get("question") instanceof String question) || !(asked.get("answers") instanceof List<?> answers)) {
+    static @Nullable Poll of(Map<String, @Nullable Object> request, String id, Voter by) {
+        if (!(request.get("question") instanceof String question)
+                || !(request.get("answers") instanceof List<?> answers)) {
             return null;
         }
         List<Object> choices = new ArrayList<>();
@@ -27,7 +28,7 @@ record Poll(Map<String, @Nullable Object> json) {
         }
         Map<String, @Nullable Object> poll = Json.of(
                 "pollId", id, "senderId", by.id(), "senderName", by.name(), "question", question, "answers", choices);
-        if (Boolean.TRUE.equals(asked.get("singleAnswer"))) {
+        if (Boolean.TRUE.equals(request.get("singleAnswer"))) {
             poll.put("singleAnswer", true);
         }
         return choices.isEmpty() ? null : new Poll(poll);
@@ -41,7 +42,7 @@ record Poll(Map<String, @Nullable Object> json) {
     }
 
     /** Returns whether this is a valid vote, with true or false for each choice. */
-    boolean takes(List<?> answers) {
+    boolean accepts(List<?> answers) {
         long chosen = answers.stream().filter(Boolean.TRUE::equals).count();
         return answers.size() == choices().size()
                 && answers.stream().allMatch(Boolean.class::isInstance)

@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature.jitsi.token;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.StanzaError;
  * Decides which users may use an installation that requires tokens. An installation is identified by its login domain.
  * The answers are valid only on the node of the user's session, which holds the token. Thread-safe.
  */
-public record TokenAccess(FeatureSite site) {
+public record TokenAccess(FeatureServices site) {
     public static final StanzaError TOKEN_REQUIRED = StanzaError.of(
             StanzaError.Condition.NOT_ALLOWED, "these meetings require a token; log in to their domain with one");
 
@@ -21,7 +21,7 @@ public record TokenAccess(FeatureSite site) {
      * guest whom the operator has allowed. An installation without tokens admits everybody.
      */
     public boolean admits(String installation, ClientSession session) {
-        TokenTerms terms = terms(installation);
+        TokenSettings terms = terms(installation);
         Jid user = session.address();
         if (terms == null || user.domain().equals("guest." + installation)) {
             return true;
@@ -44,14 +44,14 @@ public record TokenAccess(FeatureSite site) {
 
     /** Returns the claims of the user's token if this installation has verified it, and otherwise null. */
     @Nullable
-    Claims claims(String installation, Jid user) {
+    TokenClaims claims(String installation, Jid user) {
         ClientSession session = user.domain().equals(installation) ? session(user) : null;
-        return session == null ? null : Claims.of(session.query().token());
+        return session == null ? null : TokenClaims.of(session.query().token());
     }
 
     @Nullable
-    TokenTerms terms(String installation) {
-        return TokenTerms.of(site.cluster().tables(), installation);
+    TokenSettings terms(String installation) {
+        return TokenSettings.of(site.cluster().tables(), installation);
     }
 
     private @Nullable ClientSession session(Jid user) {

@@ -24,18 +24,18 @@ public final class TokenMechanisms implements SaslMechanisms {
 
     private final Tables tables;
     private final SaslMechanisms others;
-    private final TokenCheck check;
+    private final TokenVerifier check;
 
     public TokenMechanisms(Tables tables, SaslMechanisms others, InstantSource clock, LongSupplier nanos) {
         this.tables = tables;
         this.others = others;
-        this.check = new TokenCheck(new PublicKeys(nanos), clock);
+        this.check = new TokenVerifier(new PublicKeyCache(nanos), clock);
     }
 
     @Override
     public SaslOffer offer(String domain, SaslChannel channel) {
         SaslOffer offer = others.offer(domain, channel);
-        if (offer.mechanisms().contains(ANONYMOUS) || TokenTerms.of(tables, domain) == null) {
+        if (offer.mechanisms().contains(ANONYMOUS) || TokenSettings.of(tables, domain) == null) {
             return offer;
         }
         List<String> all = new ArrayList<>(offer.mechanisms());
@@ -46,13 +46,13 @@ public final class TokenMechanisms implements SaslMechanisms {
     @Override
     public @Nullable SaslExchange start(String mechanism, SaslOffer offer) {
         SaslExchange exchange = others.start(mechanism, offer);
-        TokenTerms terms = mechanism.equals(ANONYMOUS) ? TokenTerms.of(tables, offer.domain()) : null;
+        TokenSettings terms = mechanism.equals(ANONYMOUS) ? TokenSettings.of(tables, offer.domain()) : null;
         String token = offer.channel().token();
         return exchange == null || terms == null || (token.isEmpty() && terms.guests())
                 ? exchange
                 : response -> token.isEmpty()
                         ? refused("a token is required")
-                        : check.objection(terms, token)
+                        : check.rejectionReason(terms, token)
                                 .thenCompose(wrong -> wrong == null ? admitted(exchange, response) : refused(wrong));
     }
 

@@ -22,12 +22,12 @@ import org.trestle.xmpp.xml.Namespaces;
  * Applies tokens to the meetings, lobbies and breakout rooms of one installation.
  *
  * @param installation the domain that users log in to
- * @param helpers accepts the focus, the bridges and the recorders, which need no token
+ * @param serviceAccounts accepts the focus, the bridges and the recorders, which need no token
  * @param meetings returns the meeting that a room belongs to, or null if it belongs to none
  */
 public record TokenRules(
         String installation,
-        Predicate<Jid> helpers,
+        Predicate<Jid> serviceAccounts,
         Function<BareJid, @Nullable Meeting> meetings,
         TokenAccess access,
         Rooms rooms)
@@ -40,59 +40,59 @@ public record TokenRules(
     public record Meeting(BareJid room, String subject) {}
 
     @Override
-    public @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
-        if (helpers.test(who)) {
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
+        if (serviceAccounts.test(user)) {
             return null;
         }
-        if (!access.admits(installation, who)) {
+        if (!access.admits(installation, user)) {
             return TokenAccess.TOKEN_REQUIRED;
         }
-        Claims claims = access.claims(installation, who);
-        return claims == null ? null : objection(claims, room);
+        TokenClaims claims = access.claims(installation, user);
+        return claims == null ? null : check(claims, room);
     }
 
-    private @Nullable StanzaError objection(Claims claims, BareJid room) {
+    private @Nullable StanzaError check(TokenClaims claims, BareJid room) {
         Meeting meeting = meetings.apply(room);
-        TokenTerms terms = access.terms(installation);
-        if (meeting != null && terms != null && terms.tenants() && !claims.isOf(meeting.subject())) {
+        TokenSettings terms = access.terms(installation);
+        if (meeting != null && terms != null && terms.tenants() && !claims.allowsTenant(meeting.subject())) {
             return StanzaError.of(Condition.NOT_ALLOWED, "your token is for the meetings of another tenant");
         }
-        return meeting != null && claims.isFor(meeting.room().local())
+        return meeting != null && claims.allowsRoom(meeting.room().local())
                 ? null
                 : StanzaError.of(Condition.NOT_ALLOWED, "your token is for another meeting");
     }
 
-    private @Nullable Claims claimsFor(BareJid room, Jid who) {
-        Claims claims = access.claims(installation, who);
-        return claims != null && objection(claims, room) == null ? claims : null;
+    private @Nullable TokenClaims claimsFor(BareJid room, Jid user) {
+        TokenClaims claims = access.claims(installation, user);
+        return claims != null && check(claims, room) == null ? claims : null;
     }
 
     @Override
-    public @Nullable Affiliation affiliation(BareJid room, Jid who) {
-        Claims claims = claimsFor(room, who);
+    public @Nullable Affiliation affiliation(BareJid room, Jid user) {
+        TokenClaims claims = claimsFor(room, user);
         return claims != null && claims.isModerator() ? Affiliation.OWNER : null;
     }
 
     /** Adds the identity and the permissions from the token; the sender's own have already been removed. */
     @Override
-    public byte[] presence(BareJid room, Jid who, byte[] said) {
-        Claims claims = claimsFor(room, who);
+    public byte[] presence(BareJid room, Jid user, byte[] content) {
+        TokenClaims claims = claimsFor(room, user);
         List<@Nullable Element> added = new ArrayList<>();
         if (claims != null) {
             added.add(claims.identity());
             added.add(claims.permissions());
-        } else if (who.domain().equals(installation) && access.terms(installation) != null) {
+        } else if (user.domain().equals(installation) && access.terms(installation) != null) {
             // Without its permissions a moderator could do everything, so an occupant keeps them if the claims are
             // lost.
-            for (Occupant occupant : rooms.in(room)) {
-                if (occupant.jid().equals(who)) {
+            for (Occupant occupant : rooms.occupants(room)) {
+                if (occupant.jid().equals(user)) {
                     Payload before = Payload.of(occupant.presence());
                     added.add(before.child("identity", Namespaces.CLIENT));
-                    added.add(before.child(Claims.PERMISSIONS, Claims.JITSI));
+                    added.add(before.child(TokenClaims.PERMISSIONS, TokenClaims.JITSI));
                 }
             }
         }
-        return Payload.of(said)
+        return Payload.of(content)
                 .with(added.stream().filter(Objects::nonNull).toArray(Element[]::new))
                 .bytes();
     }

@@ -11,9 +11,9 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
-import org.trestle.xmpp.feature.muc.model.Archived;
-import org.trestle.xmpp.feature.muc.model.Refused;
-import org.trestle.xmpp.feature.muc.protocol.Page;
+import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.protocol.ResultSetPage;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomQuery;
 import org.trestle.xmpp.stanza.Iq;
@@ -32,10 +32,10 @@ public final class ArchiveFeature implements Feature, RoomExtension {
     static final String NAMESPACE = "urn:xmpp:mam:2";
 
     /** A page is written at once, so it must fit into the session's buffer of unacknowledged stanzas. */
-    private static final int PAGE_BYTES = 512 << 10;
+    private static final int MAX_PAGE_BYTES = 512 << 10;
 
     /** The query ID is limited because every result repeats it. */
-    private static final int QUERY_ID_CHARS = 1024;
+    private static final int MAX_QUERY_ID_CHARS = 1024;
 
     private final MucFeature muc;
 
@@ -61,18 +61,18 @@ public final class ArchiveFeature implements Feature, RoomExtension {
 
     @Override
     public List<String> features() {
-        return List.of(NAMESPACE, NAMESPACE + "#extended", Page.NAMESPACE);
+        return List.of(NAMESPACE, NAMESPACE + "#extended", ResultSetPage.NAMESPACE);
     }
 
     @Override
-    public boolean wants(Iq.Type type, Element request) {
+    public boolean handles(Iq.Type type, Element request) {
         return request.is("query", NAMESPACE) || (type == Iq.Type.GET && request.is("metadata", NAMESPACE));
     }
 
     @Override
-    public void take(RoomQuery query) throws Refused {
+    public void handle(RoomQuery query) throws RoomException {
         Iq iq = query.iq();
-        Refused.when(
+        RoomException.when(
                 query.request().attribute("node") != null, Condition.ITEM_NOT_FOUND, "the room archive has no nodes");
         if (iq.type() == Iq.Type.SET) {
             query.read(() -> results(query));
@@ -80,24 +80,27 @@ public final class ArchiveFeature implements Feature, RoomExtension {
             query.read(() -> List.of(iq.result(metadata(query.history()))));
         } else {
             query.read(() -> List.of(iq.result(
-                    Element.of("query", NAMESPACE).child(Filter.form()).build())));
+                    Element.of("query", NAMESPACE).child(ArchiveFilter.form()).build())));
         }
     }
 
-    private static List<Stanza> results(RoomQuery query) throws Refused {
+    private static List<Stanza> results(RoomQuery query) throws RoomException {
         Element request = query.request();
         String queryId = request.attribute("queryid");
-        Refused.when(
-                queryId != null && queryId.length() > QUERY_ID_CHARS, Condition.NOT_ACCEPTABLE, "queryid is too long");
-        List<Archived> all = query.history();
-        Page<Archived> page = Page.of(request, all, Filter.of(request, all), Archived::id);
-        while (page.items().size() > 1 && bytes(page) > PAGE_BYTES) {
+        RoomException.when(
+                queryId != null && queryId.length() > MAX_QUERY_ID_CHARS,
+                Condition.NOT_ACCEPTABLE,
+                "queryid is too long");
+        List<ArchivedMessage> all = query.history();
+        ResultSetPage<ArchivedMessage> page =
+                ResultSetPage.of(request, all, ArchiveFilter.of(request, all), ArchivedMessage::id);
+        while (page.items().size() > 1 && bytes(page) > MAX_PAGE_BYTES) {
             page = page.atMost(page.items().size() - 1);
         }
         List<Stanza> answers = new ArrayList<>();
-        for (Archived each : page.items()) {
-            answers.add(
-                    new Message(Message.Type.NORMAL, query.asker(), query.room(), null, null, result(each, queryId)));
+        for (ArchivedMessage each : page.items()) {
+            answers.add(new Message(
+                    Message.Type.NORMAL, query.requester(), query.room(), null, null, result(each, queryId)));
         }
         if (request.child("flip-page", NAMESPACE) != null) {
             Collections.reverse(answers);
@@ -110,17 +113,17 @@ public final class ArchiveFeature implements Feature, RoomExtension {
         return answers;
     }
 
-    private static int bytes(Page<Archived> page) {
+    private static int bytes(ResultSetPage<ArchivedMessage> page) {
         return page.items().stream()
                 .mapToInt(each -> each.message().payload().length)
                 .sum();
     }
 
     /** Wraps the unchanged bytes of a message in a forwarded result (XEP-0297). */
-    private static Payload result(Archived kept, @Nullable String queryId) {
+    private static Payload result(ArchivedMessage archived, @Nullable String queryId) {
 
-        ByteBuf out = Unpooled.buffer(kept.message().payload().length + 512);
-        ByteBufUtil.writeAscii(out, "<result xmlns='" + NAMESPACE + "' id='" + kept.id() + "'");
+        ByteBuf out = Unpooled.buffer(archived.message().payload().length + 512);
+        ByteBufUtil.writeAscii(out, "<result xmlns='" + NAMESPACE + "' id='" + archived.id() + "'");
         if (queryId != null) {
             ByteBufUtil.writeAscii(out, " queryid=");
             XmlBytes value = XmlBytes.begin();
@@ -128,13 +131,13 @@ public final class ArchiveFeature implements Feature, RoomExtension {
             value.flush(out);
         }
         ByteBufUtil.writeAscii(out, "><forwarded xmlns='urn:xmpp:forward:0'>");
-        ByteBufUtil.writeAscii(out, "<delay xmlns='urn:xmpp:delay' stamp='" + kept.at() + "'/>");
-        kept.message().encodeAlone(out);
+        ByteBufUtil.writeAscii(out, "<delay xmlns='urn:xmpp:delay' stamp='" + archived.at() + "'/>");
+        archived.message().encodeStandalone(out);
         ByteBufUtil.writeAscii(out, "</forwarded></result>");
         return Payload.of(ByteBufUtil.getBytes(out));
     }
 
-    private static Element metadata(List<Archived> all) {
+    private static Element metadata(List<ArchivedMessage> all) {
         Element.Builder metadata = Element.of("metadata", NAMESPACE);
         if (!all.isEmpty()) {
             metadata.child(edge("start", all.get(0))).child(edge("end", all.get(all.size() - 1)));
@@ -142,10 +145,10 @@ public final class ArchiveFeature implements Feature, RoomExtension {
         return metadata.build();
     }
 
-    private static Element edge(String name, Archived kept) {
+    private static Element edge(String name, ArchivedMessage archived) {
         return Element.of(name, NAMESPACE)
-                .attribute("id", kept.id())
-                .attribute("timestamp", kept.at().toString())
+                .attribute("id", archived.id())
+                .attribute("timestamp", archived.at().toString())
                 .build();
     }
 }

@@ -8,7 +8,7 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
-import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -45,7 +45,7 @@ public final class RoomBacklog {
     }
 
     /** Refuses a stanza that does not fit into the backlog. */
-    void admit(Stanza stanza, Endpoint sender) throws Refused {
+    void admit(Stanza stanza, Endpoint sender) throws RoomException {
         long weight = weight(stanza);
         long waiting = senders.getOrDefault(sender.id(), 0L);
         if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
@@ -67,12 +67,13 @@ public final class RoomBacklog {
             sender.overrun();
         }
         budget.recordRefusal();
-        throw new Refused(Condition.RESOURCE_CONSTRAINT, "too many requests for rooms are waiting; try again later");
+        throw new RoomException(
+                Condition.RESOURCE_CONSTRAINT, "too many requests for rooms are waiting; try again later");
     }
 
     /** Charges a stanza until {@code done} completes, and defers its acknowledgement until then. Runs on the sender's loop. */
     void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
-        sender.until(done);
+        sender.deferAckUntil(done);
         long weight = weight(stanza);
         budget.acquire(weight);
         boolean held = senders.merge(sender.id(), weight, Long::sum) > BACKPRESSURE_SENDER_BYTES;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.delivery.Run.Reader;
+import org.trestle.xmpp.feature.muc.delivery.DeliveryBatch.Recipient;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.Jid;
@@ -28,34 +28,34 @@ final class RoomDelivery {
      * The distance between the positions of two events in one log entry. All stanzas that one event sends to one
      * recipient fit into it.
      */
-    private static final int SPACE = 1 << 16;
+    private static final int POSITIONS_PER_EVENT = 1 << 16;
 
     /** With at least this many recipients on one loop, it pays to wait for the next message and write both together. */
-    private static final int MANY = 8;
+    private static final int MIN_BATCHED_RECIPIENTS = 8;
 
     /**
      * The milliseconds between two batched writes. This is slightly less than the interval between the log entries of a
      * large room.
      */
-    private static final int PERIOD = 15;
+    private static final int BATCH_PERIOD_MILLIS = 15;
 
     /** Joins of a large room arrive in bursts, so their presence waits this long and is delivered in one batch. */
-    private static final int CROWD_MILLIS = 20;
+    private static final int JOIN_BATCH_MILLIS = 20;
 
-    /** The maximum number of events in one {@link Run}, because other work on the loop waits for it. */
-    private static final int LONGEST = 32;
+    /** The maximum number of events in one {@link DeliveryBatch}, because other work on the loop waits for it. */
+    private static final int MAX_BATCH_EVENTS = 32;
 
     /**
      * Produces the stanza of one event for each recipient. A message that is the same for all recipients may omit the
      * {@code to} address.
      */
-    interface Line {
+    interface StanzaFactory {
         @Nullable
         Stanza to(Occupant receiver);
     }
 
     /** The same message for every recipient. */
-    record Alike(Message message) implements Line {
+    record SharedMessage(Message message) implements StanzaFactory {
         @Override
         public Stanza to(Occupant receiver) {
             return message;
@@ -63,7 +63,7 @@ final class RoomDelivery {
     }
 
     /** How long a write may be delayed. It always follows the writes of earlier events. */
-    enum When {
+    enum Urgency {
         NOW,
         /** Batched with the next messages if there are many recipients. */
         SOON,
@@ -73,14 +73,14 @@ final class RoomDelivery {
 
     /**
      * The occupants ({@code of}) that concern this node: those connected to it ({@code here}), and those whose session
-     * replicas it holds ({@code kept}).
+     * replicas it holds ({@code replicated}).
      */
     private record Audience(
-            Collection<Occupant> of, long changes, Map<EventLoop, List<Reader>> here, List<Occupant> kept) {}
+            Collection<Occupant> of, long changes, Map<EventLoop, List<Recipient>> here, List<Occupant> replicated) {}
 
     private final Endpoints endpoints;
     private final RouteHooks hooks;
-    private final RoomPace pace;
+    private final RoomBatcher batcher;
 
     /** The loops that have stanzas queued from the current log entry and have not been scheduled yet. */
     private final Set<EventLoop> waiting = new HashSet<>();
@@ -88,7 +88,7 @@ final class RoomDelivery {
     /** The log index of the event being delivered. */
     private long entry;
 
-    private int place;
+    private int position;
 
     /** The real address of the occupant who has caused the current event; null if the room has. */
     private @Nullable Jid author;
@@ -97,76 +97,76 @@ final class RoomDelivery {
     private @Nullable Audience last;
 
     /** The batches for that audience that can still accept events. */
-    private final Map<EventLoop, Run> runs = new LinkedHashMap<>();
+    private final Map<EventLoop, DeliveryBatch> batches = new LinkedHashMap<>();
 
-    RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomPace pace) {
+    RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomBatcher batcher) {
         this.endpoints = endpoints;
         this.hooks = hooks;
-        this.pace = pace;
-        endpoints.logOrder((loop, task) -> plan(loop, task, When.NOW));
+        this.batcher = batcher;
+        endpoints.logOrder((loop, task) -> schedule(loop, task, Urgency.NOW));
     }
 
     /** Sets the log index of the events that follow. */
     void entry(long version) {
         entry = version;
-        place = 0;
+        position = 0;
     }
 
     void nextEvent() {
-        place += SPACE;
+        position += POSITIONS_PER_EVENT;
         author = null;
     }
 
-    /** Names the occupant who has caused the current event; see {@link Endpoint#tell(Stanza, long, int, Jid)}. */
-    void author(@Nullable Occupant who) {
-        author = who == null ? null : who.jid();
+    /** Names the occupant who has caused the current event; see {@link Endpoint#deliverFromLog(Stanza, long, int, Jid)}. */
+    void author(@Nullable Occupant occupant) {
+        author = occupant == null ? null : occupant.jid();
     }
 
     /** Schedules the queued batches, because no further log entries are ready to be applied. */
     void settled() {
-        endRuns();
-        waiting.forEach(loop -> pace.plan(loop, PERIOD));
+        closeBatches();
+        waiting.forEach(loop -> batcher.schedule(loop, BATCH_PERIOD_MILLIS));
         waiting.clear();
     }
 
-    void all(LiveRoom live, Line line) {
-        all(live, line, When.NOW);
+    void all(LiveRoom live, StanzaFactory factory) {
+        all(live, factory, Urgency.NOW);
     }
 
-    void all(LiveRoom live, Line line, When when) {
+    void all(LiveRoom live, StanzaFactory factory, Urgency urgency) {
         Audience audience = audience(live.occupants());
-        audience.here.forEach((loop, readers) -> {
-            if (when != When.SOON || readers.size() < MANY) {
-                plan(loop, new Run(readers, hooks).add(line, entry, place, author), when);
-            } else if (runs.computeIfAbsent(loop, first -> new Run(readers, hooks))
-                            .add(line, entry, place, author)
+        audience.here.forEach((loop, recipients) -> {
+            if (urgency != Urgency.SOON || recipients.size() < MIN_BATCHED_RECIPIENTS) {
+                schedule(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), urgency);
+            } else if (batches.computeIfAbsent(loop, first -> new DeliveryBatch(recipients, hooks))
+                            .add(factory, entry, position, author)
                             .size()
-                    == LONGEST) {
-                endRun(loop);
+                    == MAX_BATCH_EVENTS) {
+                closeBatch(loop);
             }
         });
-        for (Occupant each : audience.kept) {
-            keep(each, Run.addressed(line.to(each), each), place);
+        for (Occupant each : audience.replicated) {
+            addToReplica(each, DeliveryBatch.addressed(factory.to(each), each), position);
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // A room replaces the collection on each change.
     private Audience audience(Collection<Occupant> occupants) {
         Audience known = last;
-        long changes = endpoints.changes();
+        long changes = endpoints.modificationCount();
         if (known != null && known.of == occupants && known.changes == changes) {
             return known;
         }
-        endRuns();
+        closeBatches();
         Audience found = new Audience(occupants, changes, new LinkedHashMap<>(), new ArrayList<>());
         for (Occupant each : occupants) {
             Endpoint here = endpoints.get(each.session());
             if (here != null) {
                 found.here
                         .computeIfAbsent(here.loop(), loop -> new ArrayList<>())
-                        .add(new Reader(each, here));
-            } else if (endpoints.absent().keeps(each.session())) {
-                found.kept.add(each);
+                        .add(new Recipient(each, here));
+            } else if (endpoints.replicas().hasReplica(each.session())) {
+                found.replicated.add(each);
             }
         }
         last = found;
@@ -174,51 +174,51 @@ final class RoomDelivery {
     }
 
     /** Returns whether the occupant is connected to this node, or this node is the standby for its session. */
-    boolean isTold(Occupant who) {
-        return endpoints.get(who.session()) != null || endpoints.absent().keeps(who.session());
+    boolean isServedHere(Occupant occupant) {
+        return endpoints.get(occupant.session()) != null || endpoints.replicas().hasReplica(occupant.session());
     }
 
-    void tell(Occupant who, List<Stanza> all, When when) {
+    void send(Occupant occupant, List<Stanza> all, Urgency urgency) {
 
-        Endpoint here = endpoints.get(who.session());
+        Endpoint here = endpoints.get(occupant.session());
         if (here == null) {
             for (int i = 0; i < all.size(); i++) {
-                keep(who, all.get(i), place + i);
+                addToReplica(occupant, all.get(i), position + i);
             }
             return;
         }
-        Run run = new Run(List.of(new Reader(who, here)), hooks);
+        DeliveryBatch run = new DeliveryBatch(List.of(new Recipient(occupant, here)), hooks);
         for (int i = 0; i < all.size(); i++) {
             Stanza stanza = all.get(i);
-            run.add(to -> stanza, entry, place + i, null);
+            run.add(to -> stanza, entry, position + i, null);
         }
-        plan(here.loop(), run, when);
+        schedule(here.loop(), run, urgency);
     }
 
-    private void plan(EventLoop loop, Runnable task, When when) {
-        endRun(loop);
-        if (when == When.WITH_OTHERS) {
-            pace.within(loop, CROWD_MILLIS, task);
+    private void schedule(EventLoop loop, Runnable task, Urgency urgency) {
+        closeBatch(loop);
+        if (urgency == Urgency.WITH_OTHERS) {
+            batcher.within(loop, JOIN_BATCH_MILLIS, task);
         } else {
-            pace.now(loop, task);
+            batcher.now(loop, task);
         }
     }
 
-    private void endRuns() {
-        List.copyOf(runs.keySet()).forEach(this::endRun);
+    private void closeBatches() {
+        List.copyOf(batches.keySet()).forEach(this::closeBatch);
     }
 
-    private void endRun(EventLoop loop) {
-        Run run = runs.remove(loop);
+    private void closeBatch(EventLoop loop) {
+        DeliveryBatch run = batches.remove(loop);
         if (run != null) {
-            pace.add(loop, run, run.size());
+            batcher.add(loop, run, run.size());
             waiting.add(loop);
         }
     }
 
-    private void keep(Occupant who, @Nullable Stanza stanza, int from) {
-        if (stanza != null && hooks.screened(stanza, null) == null) {
-            endpoints.absent().tell(who.session(), stanza, entry, from);
+    private void addToReplica(Occupant occupant, @Nullable Stanza stanza, int from) {
+        if (stanza != null && hooks.applyFilters(stanza, null) == null) {
+            endpoints.replicas().appendFromLog(occupant.session(), stanza, entry, from);
         }
     }
 }

@@ -12,9 +12,9 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
-import org.trestle.xmpp.feature.muc.store.RoomNames;
-import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 import org.trestle.xmpp.jid.BareJid;
 
@@ -41,9 +41,9 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
 
     private CompletionStage<Void> clean(Predicate<String> deleted, boolean releaseRooms) {
         CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
-        for (Row row : tables.rows(RoomBook.ROOMS)) {
+        for (Row row : tables.rows(RoomStore.ROOMS)) {
             Room stored = Room.decode(row);
-            String creator = RoomTariff.creator(tables, row.key(), stored);
+            String creator = RoomCostModel.creator(tables, row.key(), stored);
             if (stored.config().persistent()
                     && creator != null
                     && !creator.equals(row.key())
@@ -57,7 +57,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
                         executor);
             }
         }
-        for (Row row : tables.rows(RoomNames.TABLE)) {
+        for (Row row : tables.rows(ReservedNicknames.TABLE)) {
             if (deleted.test(row.key().substring(row.key().indexOf('/') + 1))) {
                 steps = steps.thenComposeAsync(done -> releaseNickname(row), executor);
             }
@@ -72,7 +72,7 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     private CompletionStage<Void> chargeToItself(String address) {
         Change.Builder change = Change.of();
         BareJid room = BareJid.of(address);
-        RoomTariff.setCreator(change, room, room);
+        RoomCostModel.setCreator(change, room, room);
         return tables.commit(change.build()).thenAccept(outcome -> {});
     }
 

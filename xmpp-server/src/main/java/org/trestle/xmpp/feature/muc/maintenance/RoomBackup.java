@@ -18,10 +18,10 @@ import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
-import org.trestle.xmpp.feature.muc.model.Kept;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.Said;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 
 /**
@@ -30,7 +30,7 @@ import org.trestle.xmpp.feature.muc.store.RoomUpdate;
  */
 public final class RoomBackup {
     /** The table with one row for each room. */
-    public static final String ROOMS = RoomBook.ROOMS;
+    public static final String ROOMS = RoomStore.ROOMS;
 
     private final Map<String, Row> savedRooms = new HashMap<>();
     private final Map<String, List<Row>> savedDetails = new HashMap<>();
@@ -46,9 +46,9 @@ public final class RoomBackup {
     /** Whether each key of the table begins with the JID of a room. */
     public static boolean isRoomTable(String table) {
         return table.equals(ROOMS)
-                || table.equals(RoomBook.EVENTS)
-                || table.equals(RoomBook.OCCUPANTS)
-                || table.startsWith(RoomBook.TABLE_PREFIX);
+                || table.equals(RoomStore.EVENTS)
+                || table.equals(RoomStore.OCCUPANTS)
+                || table.startsWith(RoomStore.TABLE_PREFIX);
     }
 
     /** Returns the rows of a room table that belong in a backup. */
@@ -79,7 +79,7 @@ public final class RoomBackup {
     }
 
     private static boolean isTransient(Row row) {
-        return row.table().equals(RoomBook.EVENTS) && row.key().endsWith("/" + RoomBook.PASSING);
+        return row.table().equals(RoomStore.EVENTS) && row.key().endsWith("/" + RoomStore.TRANSIENT_SUFFIX);
     }
 
     /** Adds a row of a room table from a backup. Backups of earlier releases also contain temporary rooms. */
@@ -100,7 +100,7 @@ public final class RoomBackup {
         Set<String> addresses = persistentRooms(now);
         addresses.addAll(savedRooms.keySet());
         Set<String> occupied = new HashSet<>();
-        now.rows(RoomBook.OCCUPANTS).forEachRemaining(row -> occupied.add(address(row)));
+        now.rows(RoomStore.OCCUPANTS).forEachRemaining(row -> occupied.add(address(row)));
         Map<String, List<Row>> details = new HashMap<>();
         for (String table : now.names()) {
             if (isRoomTable(table) && !table.equals(ROOMS) && TableCatalog.kindOf(table) != TableKind.LIVE_STATE) {
@@ -147,7 +147,7 @@ public final class RoomBackup {
         }
         for (Row row : savedDetails.getOrDefault(address, List.of())) {
             if (isConfiguration(row) || !(sameRoom || occupied)) {
-                byte[] value = row.table().equals(RoomBook.EVENTS) ? withoutSession(row.value()) : row.value();
+                byte[] value = row.table().equals(RoomStore.EVENTS) ? withoutSession(row.value()) : row.value();
                 Row present = surplus.remove(row.table() + " " + row.key());
                 if (present == null || !Arrays.equals(present.value(), value)) {
                     plan.writes().add(new Change.Op(row.table(), row.key(), value, false, Change.ANY));
@@ -167,10 +167,11 @@ public final class RoomBackup {
 
     /** Nodes treat a written history row as a new message. Without a session it is neither delivered nor bounced. */
     private static byte[] withoutSession(byte[] historyRow) {
-        Kept kept = Kept.decode(historyRow);
-        Said said = kept.said();
-        Said detached = new Said(said.nick(), "", said.occupant(), said.id(), said.lang(), said.content(), said.at());
-        return new Kept(detached, kept.sender(), kept.open(), kept.tombstone()).encode();
+        HistoryEntry kept = HistoryEntry.decode(historyRow);
+        GroupMessage output = kept.message();
+        GroupMessage detached = new GroupMessage(
+                output.nick(), "", output.occupant(), output.id(), output.lang(), output.content(), output.at());
+        return new HistoryEntry(detached, kept.sender(), kept.nonAnonymous(), kept.tombstone()).encode();
     }
 
     /** A room that the backup does not contain becomes temporary, so it lasts until its occupants have left. */

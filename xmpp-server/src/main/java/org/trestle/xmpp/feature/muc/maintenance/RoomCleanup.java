@@ -17,17 +17,17 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.feature.FeatureSite;
+import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.Happened;
+import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLedger;
-import org.trestle.xmpp.feature.muc.store.RoomNames;
 import org.trestle.xmpp.feature.muc.store.RoomRemoval;
-import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
@@ -46,7 +46,7 @@ public final class RoomCleanup implements AutoCloseable {
 
     private final Cluster cluster;
     private final Tables tables;
-    private final RoomBook book;
+    private final RoomStore store;
     private final RoomLedger ledger;
     private final RoomWriter writer;
     private final Accounts accounts;
@@ -65,10 +65,10 @@ public final class RoomCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    public RoomCleanup(FeatureSite site, RoomBook book, RoomLedger ledger, RoomWriter writer) {
+    public RoomCleanup(FeatureServices site, RoomStore store, RoomLedger ledger, RoomWriter writer) {
         this.cluster = site.cluster();
         this.tables = cluster.tables();
-        this.book = book;
+        this.store = store;
         this.ledger = ledger;
         this.writer = writer;
         this.accounts = site.accounts();
@@ -77,15 +77,15 @@ public final class RoomCleanup implements AutoCloseable {
     }
 
     /** Continues the removal of a room that was too large for one batch. Runs on the thread that applies the log. */
-    public void happened(LiveRoom live, Row events) {
-        if (live.room() != null || tables.get(RoomBook.ROOMS, live.address().toString()) != null) {
+    public void onEvents(LiveRoom live, Row events) {
+        if (live.room() != null || tables.get(RoomStore.ROOMS, live.address().toString()) != null) {
             return;
         }
         if (!live.occupants().isEmpty()
-                && Happened.decode(events.value()).events().stream().findFirst().orElse(null)
-                        instanceof RoomEvent.Went went
-                && !went.more().isEmpty()) {
-            live.destroyNotice(went.more());
+                && EventRow.decode(events.value()).events().stream().findFirst().orElse(null)
+                        instanceof RoomEvent.Left went
+                && !went.extraXml().isEmpty()) {
+            live.destroyNotice(went.extraXml());
         }
         // The delay lets the writer delete the last event first, which usually leaves nothing to do.
         enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
@@ -131,7 +131,7 @@ public final class RoomCleanup implements AutoCloseable {
             return;
         }
         List<CompletableFuture<Duration>> attempts = new ArrayList<>();
-        tables.together(() -> {
+        tables.batch(() -> {
             long bytes = 0;
             for (int count = 0; count < MAX_ROOMS_PER_STEP && bytes < MAX_BYTES_PER_STEP; count++) {
                 String address = poll();
@@ -205,8 +205,8 @@ public final class RoomCleanup implements AutoCloseable {
     }
 
     private @Nullable Change nextChange(String address) {
-        LiveRoom live = book.find(address);
-        if (tables.get(RoomBook.ROOMS, address) == null) {
+        LiveRoom live = store.find(address);
+        if (tables.get(RoomStore.ROOMS, address) == null) {
             String notice = live == null ? null : live.destroyNotice();
             return RoomRemoval.remains(tables, address, notice == null ? PLAIN_NOTICE : notice);
         }
@@ -216,24 +216,24 @@ public final class RoomCleanup implements AutoCloseable {
         }
         ledger.review(address);
         Change.Builder change = Change.of();
-        if (book.isLeftOver(live)) {
+        if (store.isAbandoned(live)) {
             // A concurrent join rewrites the room's row, so only one of the two changes applies.
-            book.delete(change, live, room);
-            book.tell(change, live, List.of());
+            store.delete(change, live, room);
+            store.publish(change, live, List.of());
             return change.build();
         }
         Room cleaned = withoutAnonymousLeftovers(address, room);
         if (!cleaned.equals(room)) {
-            book.put(change, live, cleaned);
+            store.put(change, live, cleaned);
             return change.build();
         }
-        List<Row> names = new ArrayList<>(tables.rows(RoomNames.TABLE, address + "/"));
+        List<Row> names = new ArrayList<>(tables.rows(ReservedNicknames.TABLE, address + "/"));
         names.removeIf(row -> !isEndedAnonymous(row.key().substring(address.length() + 1)));
         if (RoomRemoval.deleteRows(change, names) > 0) {
             return change.build();
         }
-        Row events = tables.get(RoomBook.EVENTS, address + "/" + RoomBook.PASSING);
-        return events == null || events.value().length <= RoomTariff.MAX_STORED_EVENT_BYTES
+        Row events = tables.get(RoomStore.EVENTS, address + "/" + RoomStore.TRANSIENT_SUFFIX);
+        return events == null || events.value().length <= RoomCostModel.MAX_STORED_EVENT_BYTES
                 ? null
                 : change.put(events.table(), events.key(), RoomWriter.NO_EVENTS).build();
     }
@@ -250,7 +250,7 @@ public final class RoomCleanup implements AutoCloseable {
     }
 
     private boolean belongsToAnAccount(String address, Room room) {
-        String creator = RoomTariff.creator(tables, address, null);
+        String creator = RoomCostModel.creator(tables, address, null);
         return (creator != null && !accounts.isAnonymous(creator))
                 || room.affiliations().entrySet().stream()
                         .anyMatch(each -> each.getValue() == Affiliation.OWNER

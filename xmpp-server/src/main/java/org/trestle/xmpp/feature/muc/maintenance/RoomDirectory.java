@@ -10,14 +10,14 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
-import org.trestle.cluster.state.Memory;
+import org.trestle.cluster.state.StateMemory;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.feature.muc.store.RoomRemoval;
-import org.trestle.xmpp.feature.muc.store.RoomTariff;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
@@ -60,16 +60,16 @@ public record RoomDirectory(Tables tables) {
         Map<String, Long> bytes = new HashMap<>();
         Map<String, Integer> occupants = new HashMap<>();
         for (String table : image.names()) {
-            if (RoomBook.holdsRooms(table)) {
+            if (RoomStore.isRoomTable(table)) {
                 image.rows(table).forEachRemaining(row -> {
-                    String address = RoomBook.roomOf(row.key());
-                    bytes.merge(address, Memory.of(row), Long::sum);
-                    occupants.merge(address, table.equals(RoomBook.OCCUPANTS) ? 1 : 0, Integer::sum);
+                    String address = RoomStore.roomOf(row.key());
+                    bytes.merge(address, StateMemory.of(row), Long::sum);
+                    occupants.merge(address, table.equals(RoomStore.OCCUPANTS) ? 1 : 0, Integer::sum);
                 });
             }
         }
         List<Summary> rooms = new ArrayList<>();
-        image.rows(RoomBook.ROOMS).forEachRemaining(row -> {
+        image.rows(RoomStore.ROOMS).forEachRemaining(row -> {
             String address = row.key();
             if (domain == null || address.endsWith("@" + domain)) {
                 rooms.add(summary(
@@ -84,7 +84,7 @@ public record RoomDirectory(Tables tables) {
     }
 
     private Summary summary(String address, Room room, long bytes, int occupants) {
-        String creator = RoomTariff.creator(tables, address, room);
+        String creator = RoomCostModel.creator(tables, address, room);
         return new Summary(
                 address, bytes, occupants, room.config().persistent(), address.equals(creator) ? null : creator);
     }
@@ -92,19 +92,19 @@ public record RoomDirectory(Tables tables) {
     /** Returns null if there is no such room. */
     public @Nullable Details describe(BareJid jid) {
         String address = jid.toString();
-        Row row = tables.get(RoomBook.ROOMS, address);
+        Row row = tables.get(RoomStore.ROOMS, address);
         if (row == null) {
             return null;
         }
         List<Part> parts = new ArrayList<>();
         for (String table : tables.names()) {
-            if (RoomBook.holdsRooms(table)) {
+            if (RoomStore.isRoomTable(table)) {
                 List<Row> rows = RoomRemoval.rows(tables, table, address);
                 if (!rows.isEmpty()) {
                     parts.add(new Part(
                             table,
                             rows.size(),
-                            rows.stream().mapToLong(Memory::of).sum()));
+                            rows.stream().mapToLong(StateMemory::of).sum()));
                 }
             }
         }
@@ -118,10 +118,10 @@ public record RoomDirectory(Tables tables) {
                 config.listed(),
                 config.membersOnly(),
                 !config.password().isEmpty(),
-                config.most() > 0 ? Math.min(config.most(), limit) : limit,
+                config.maxOccupants() > 0 ? Math.min(config.maxOccupants(), limit) : limit,
                 parts,
                 room.affiliations().entrySet().stream()
-                        .map(each -> new Member(each.getKey(), each.getValue().word()))
+                        .map(each -> new Member(each.getKey(), each.getValue().value()))
                         .toList(),
                 occupants);
     }
@@ -135,14 +135,14 @@ public record RoomDirectory(Tables tables) {
     public @Nullable Change nextDestructionStep(BareJid jid, String identity, @Nullable String reason) {
         String address = jid.toString();
         String notice = RoomRemoval.notice(reason, null).toString();
-        Row row = tables.get(RoomBook.ROOMS, address);
+        Row row = tables.get(RoomStore.ROOMS, address);
         if (row == null) {
             return RoomRemoval.remains(tables, address, notice);
         }
         if (!Room.decode(row).identity().equals(identity)) {
             return null;
         }
-        Change.Builder change = Change.of().delete(RoomBook.ROOMS, address, row.version());
+        Change.Builder change = Change.of().delete(RoomStore.ROOMS, address, row.version());
         RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
         RoomRemoval.evict(change, address, RoomRemoval.occupants(tables, address), notice);
         return change.build();
@@ -150,7 +150,7 @@ public record RoomDirectory(Tables tables) {
 
     /** Returns a value that distinguishes the room from later rooms at its address, or null if there is no such room. */
     public @Nullable String identity(BareJid jid) {
-        Row row = tables.get(RoomBook.ROOMS, jid.toString());
+        Row row = tables.get(RoomStore.ROOMS, jid.toString());
         return row == null ? null : Room.decode(row).identity();
     }
 

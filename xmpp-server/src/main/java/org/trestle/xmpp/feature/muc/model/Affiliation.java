@@ -14,10 +14,10 @@ public enum Affiliation {
     ADMIN,
     OWNER;
 
-    private final String word = name().toLowerCase(Locale.ROOT);
+    private final String value = name().toLowerCase(Locale.ROOT);
 
-    public String word() {
-        return word;
+    public String value() {
+        return value;
     }
 
     public boolean atLeast(Affiliation other) {
@@ -25,13 +25,13 @@ public enum Affiliation {
     }
 
     /** Returns the role that a user with this affiliation gets on joining (XEP-0045 5.1.2). */
-    public Role entersAs(boolean moderated) {
+    public Role defaultRole(boolean moderated) {
         return atLeast(ADMIN) ? Role.MODERATOR : this == MEMBER || !moderated ? Role.PARTICIPANT : Role.VISITOR;
     }
 
-    public static @Nullable Affiliation of(@Nullable String word) {
+    public static @Nullable Affiliation of(@Nullable String value) {
         for (Affiliation each : values()) {
-            if (each.word.equals(word)) {
+            if (each.value.equals(value)) {
                 return each;
             }
         }

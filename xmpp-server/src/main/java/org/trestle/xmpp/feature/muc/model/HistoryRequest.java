@@ -20,7 +20,7 @@ public record HistoryRequest(int stanzas, int chars, long since) {
 
     /** Parses the request from {@code x}, the MUC element of the join presence. */
     public static HistoryRequest of(@Nullable Element x, long now) {
-        Element history = x == null ? null : x.child("history", Muc.NAMESPACE);
+        Element history = x == null ? null : x.child("history", MucElements.NAMESPACE);
         if (history == null) {
             return ALL;
         }

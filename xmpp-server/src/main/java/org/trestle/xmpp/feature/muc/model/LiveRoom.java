@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -18,19 +18,19 @@ import org.trestle.xmpp.stanza.Message;
 
 /** This node's in-memory view of a room. Written on the thread that applies the log; any thread may read it. */
 public final class LiveRoom {
-    private static final int CROWD = 50;
-    private static final int MOST_EXPELLED = 128;
+    private static final int LARGE_ROOM_OCCUPANTS = 50;
+    private static final int MAX_EXPELLED_SESSIONS = 128;
 
-    private record People(Map<String, Occupant> byPlace, Map<String, Occupant> bySession) {}
+    private record OccupantIndex(Map<String, Occupant> byKey, Map<String, Occupant> bySession) {}
 
-    private record Speaker(String salt, Jid jid, String id) {}
+    private record LastSender(String salt, Jid jid, String id) {}
 
     private final BareJid address;
-    private volatile @Nullable Speaker speaker;
+    private volatile @Nullable LastSender lastSender;
     private volatile @Nullable Room room;
-    private volatile People people = new People(Map.of(), Map.of());
+    private volatile OccupantIndex occupantIndex = new OccupantIndex(Map.of(), Map.of());
     /** The key suffixes of the history rows, oldest first. */
-    private final List<String> words = new ArrayList<>();
+    private final List<String> historyKeys = new ArrayList<>();
 
     private int surplus;
 
@@ -46,17 +46,17 @@ public final class LiveRoom {
      * The nicknames whose presence has changed from visible to hidden, or the reverse, and whose change has not been
      * broadcast yet.
      */
-    private final Set<String> turned = ConcurrentHashMap.newKeySet();
+    private final Set<String> visibilityChanges = ConcurrentHashMap.newKeySet();
 
-    private final Faces faces = new Faces();
-    private final Map<String, Lately> lately = new ConcurrentHashMap<>(2);
+    private final OccupantPresenceCache presenceCache = new OccupantPresenceCache();
+    private final Map<String, RecentMessages> recentMessages = new ConcurrentHashMap<>(2);
 
     public LiveRoom(BareJid address) {
         this.address = address;
     }
 
     public void expel(String session) {
-        if (expelled.size() >= MOST_EXPELLED) {
+        if (expelled.size() >= MAX_EXPELLED_SESSIONS) {
             expelled.clear();
         }
         expelled.add(session);
@@ -88,19 +88,19 @@ public final class LiveRoom {
         return address;
     }
 
-    public FullJid of(String nick) {
+    public FullJid occupantJid(String nick) {
         return address.withResource(nick);
     }
 
     /**
-     * Returns the sender's {@linkplain Room#idOf occupant ID}. The last result is cached, because consecutive messages
+     * Returns the sender's {@linkplain Room#occupantId occupant ID}. The last result is cached, because consecutive messages
      * often have the same sender.
      */
-    public String idOfSpeaker(Room known, Jid who) {
-        Speaker last = speaker;
+    public String senderOccupantId(Room known, Jid who) {
+        LastSender last = lastSender;
         if (last == null || !last.jid.equals(who) || !last.salt.equals(known.salt())) {
-            last = new Speaker(known.salt(), who, known.idOf(who));
-            speaker = last;
+            last = new LastSender(known.salt(), who, known.occupantId(who));
+            lastSender = last;
         }
         return last.id;
     }
@@ -114,57 +114,59 @@ public final class LiveRoom {
         Room before = room;
         room = now;
         if (before != null && now != null && !before.privacy().equals(now.privacy())) {
-            names().stream()
-                    .filter(each -> before.privacy().shows(each.role()) != shows(each))
-                    .forEach(this::turn);
+            primaryOccupants().stream()
+                    .filter(each -> before.privacy().broadcastsPresence(each.role()) != isVisible(each))
+                    .forEach(this::toggleVisibility);
         }
     }
 
     /** Returns whether the occupant's presence is broadcast to the other occupants. */
-    public boolean shows(Occupant who) {
+    public boolean isVisible(Occupant who) {
         Room known = room;
-        return known == null || known.privacy().shows(who.role());
+        return known == null || known.privacy().broadcastsPresence(who.role());
     }
 
-    private void turn(Occupant who) {
-        if (!turned.remove(who.nick())) {
-            turned.add(who.nick());
+    private void toggleVisibility(Occupant who) {
+        if (!visibilityChanges.remove(who.nick())) {
+            visibilityChanges.add(who.nick());
         }
     }
 
     /** Returns the nicknames with a pending visibility change, in the same order on every node. */
-    public List<String> turned() {
-        return turned.isEmpty() ? List.of() : turned.stream().sorted().toList();
+    public List<String> visibilityChanges() {
+        return visibilityChanges.isEmpty()
+                ? List.of()
+                : visibilityChanges.stream().sorted().toList();
     }
 
     /**
      * Clears the pending visibility change of a nickname, because its presence is about to be broadcast. Returns
      * whether there was one.
      */
-    public boolean takeTurned(String nick) {
-        return turned.remove(nick);
+    public boolean clearVisibilityChange(String nick) {
+        return visibilityChanges.remove(nick);
     }
 
-    public Faces faces() {
-        return faces;
+    public OccupantPresenceCache presenceCache() {
+        return presenceCache;
     }
 
     /** Returns all sessions, in the order in which they joined. */
     public Collection<Occupant> occupants() {
-        return people.byPlace.values();
+        return occupantIndex.byKey.values();
     }
 
     /**
      * Returns whether the room is large enough that events which happen at about the same time are delivered in one
      * batch.
      */
-    public boolean isCrowd() {
-        return people.byPlace.size() >= CROWD;
+    public boolean isLarge() {
+        return occupantIndex.byKey.size() >= LARGE_ROOM_OCCUPANTS;
     }
 
     /** Returns the primary session of each nickname, which is the one that other occupants see. */
-    public List<Occupant> names() {
-        return occupants().stream().filter(Occupant::first).toList();
+    public List<Occupant> primaryOccupants() {
+        return occupants().stream().filter(Occupant::primary).toList();
     }
 
     /** Returns all sessions that share the nickname. */
@@ -173,87 +175,89 @@ public final class LiveRoom {
     }
 
     /** Returns the primary session of the nickname. */
-    public @Nullable Occupant called(String nick) {
-        return people.byPlace.get(nick);
+    public @Nullable Occupant byNickname(String nick) {
+        return occupantIndex.byKey.get(nick);
     }
 
-    public @Nullable Occupant with(String session) {
-        return people.bySession.get(session);
+    public @Nullable Occupant occupantOf(String session) {
+        return occupantIndex.bySession.get(session);
     }
 
     public void put(Occupant occupant) {
-        Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
-        Occupant before = byPlace.put(occupant.place(), occupant);
+        Map<String, Occupant> byKey = new LinkedHashMap<>(occupantIndex.byKey);
+        Occupant before = byKey.put(occupant.keySuffix(), occupant);
         if (before != null) {
-            faces.forget(before.session());
+            presenceCache.invalidate(before.session());
         }
-        if (before != null && occupant.first() && shows(before) != shows(occupant)) {
-            turn(occupant);
+        if (before != null && occupant.primary() && isVisible(before) != isVisible(occupant)) {
+            toggleVisibility(occupant);
         }
-        people(byPlace);
+        occupantIndex(byKey);
     }
 
-    public void remove(String place) {
-        Map<String, Occupant> byPlace = new LinkedHashMap<>(people.byPlace);
-        Occupant gone = byPlace.remove(place);
+    public void remove(String keySuffix) {
+        Map<String, Occupant> byKey = new LinkedHashMap<>(occupantIndex.byKey);
+        Occupant gone = byKey.remove(keySuffix);
         if (gone != null) {
-            faces.forget(gone.session());
+            presenceCache.invalidate(gone.session());
         }
-        people(byPlace);
+        occupantIndex(byKey);
     }
 
-    private void people(Map<String, Occupant> byPlace) {
+    private void occupantIndex(Map<String, Occupant> byKey) {
         Map<String, Occupant> bySession = new LinkedHashMap<>();
-        byPlace.values().forEach(each -> bySession.put(each.session(), each));
-        people = new People(Collections.unmodifiableMap(byPlace), bySession);
-        lately.keySet().retainAll(bySession.keySet());
+        byKey.values().forEach(each -> bySession.put(each.session(), each));
+        occupantIndex = new OccupantIndex(Collections.unmodifiableMap(byKey), bySession);
+        recentMessages.keySet().retainAll(bySession.keySet());
     }
 
     /**
      * Records a message in log order. Returns false if it is a duplicate, which can happen after its session has
      * resumed on another node.
      */
-    public boolean said(Said said, int number) {
-        return !people.bySession.containsKey(said.session())
-                || lately.computeIfAbsent(said.session(), who -> new Lately()).isNew(number, said.id(), said.content());
+    public boolean recordMessage(GroupMessage recordMessage, int number) {
+        return !occupantIndex.bySession.containsKey(recordMessage.session())
+                || recentMessages
+                        .computeIfAbsent(recordMessage.session(), who -> new RecentMessages())
+                        .isNew(number, recordMessage.id(), recordMessage.content());
     }
 
     /** Records that an occupant's session has resumed on another node. */
-    public void moves(String session) {
-        lately.computeIfAbsent(session, who -> new Lately()).moves();
+    public void sessionMoved(String session) {
+        recentMessages.computeIfAbsent(session, who -> new RecentMessages()).sessionMoved();
     }
 
     /** The sequence number of the session's last message in this room; 0 if none is known. */
     public int lastNumber(String session) {
-        Lately known = lately.get(session);
+        RecentMessages known = recentMessages.get(session);
         return known == null ? 0 : known.lastNumber();
     }
 
     /** Returns whether this message of the session has already been committed. */
-    public boolean hasSaid(String session, Message message, int number) {
-        Lately known = lately.get(session);
+    public boolean isCommitted(String session, Message message, int number) {
+        RecentMessages known = recentMessages.get(session);
         String id = message.id();
-        return known != null && known.contains(number, id == null ? "" : id, Muc.cleaned(message));
+        return known != null && known.contains(number, id == null ? "" : id, MucElements.sanitizedContent(message));
     }
 
     /** Records that a history row with this key suffix has been written. */
-    public void kept(String place) {
-        synchronized (words) {
-            words.remove(place);
-            words.add(place);
+    public void addHistoryKey(String keySuffix) {
+        synchronized (historyKeys) {
+            historyKeys.remove(keySuffix);
+            historyKeys.add(keySuffix);
         }
     }
 
-    public void forgotten(String place) {
-        synchronized (words) {
-            words.remove(place);
+    public void removeHistoryKey(String keySuffix) {
+        synchronized (historyKeys) {
+            historyKeys.remove(keySuffix);
         }
     }
 
     /** Returns the key suffixes of the oldest messages in the history. */
     public List<String> oldest(int count) {
-        synchronized (words) {
-            return List.copyOf(words.subList(0, Math.min(count, words.size())));
+        synchronized (historyKeys) {
+            return List.copyOf(historyKeys.subList(0, Math.min(count, historyKeys.size())));
         }
     }
 
@@ -261,14 +265,14 @@ public final class LiveRoom {
      * Returns the history rows that the next message deletes, given the configured history length. It returns at most
      * two, and different ones on each call, because many messages can be in flight at once.
      */
-    public List<String> surplus(int kept) {
-        synchronized (words) {
-            int more = words.size() - Math.max(0, kept - 1);
-            List<String> places = new ArrayList<>();
+    public List<String> surplus(int addHistoryKey) {
+        synchronized (historyKeys) {
+            int more = historyKeys.size() - Math.max(0, addHistoryKey - 1);
+            List<String> keySuffixes = new ArrayList<>();
             for (int i = 0; i < Math.min(2, more); i++) {
-                places.add(words.get(Math.floorMod(surplus++, more)));
+                keySuffixes.add(historyKeys.get(Math.floorMod(surplus++, more)));
             }
-            return places;
+            return keySuffixes;
         }
     }
 
@@ -276,12 +280,12 @@ public final class LiveRoom {
      * Returns whether this is an empty temporary room. That happens if the last two occupants leave concurrently, so
      * that neither is seen as the last.
      */
-    public boolean isLeftOver() {
+    public boolean isAbandoned() {
         Room known = room;
-        return known != null && !known.config().persistent() && people.byPlace.isEmpty();
+        return known != null && !known.config().persistent() && occupantIndex.byKey.isEmpty();
     }
 
     public boolean isGone() {
-        return room == null && people.byPlace.isEmpty();
+        return room == null && occupantIndex.byKey.isEmpty();
     }
 }

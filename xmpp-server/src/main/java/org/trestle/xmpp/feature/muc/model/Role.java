@@ -11,15 +11,15 @@ public enum Role {
     PARTICIPANT,
     MODERATOR;
 
-    private final String word = name().toLowerCase(Locale.ROOT);
+    private final String value = name().toLowerCase(Locale.ROOT);
 
-    public String word() {
-        return word;
+    public String value() {
+        return value;
     }
 
-    public static @Nullable Role of(@Nullable String word) {
+    public static @Nullable Role of(@Nullable String value) {
         for (Role each : values()) {
-            if (each.word.equals(word)) {
+            if (each.value.equals(value)) {
                 return each;
             }
         }

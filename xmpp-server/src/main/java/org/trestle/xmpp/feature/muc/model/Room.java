@@ -23,7 +23,7 @@ import org.trestle.xmpp.jid.Jid;
  */
 public record Room(
         RoomConfig config,
-        Privacy privacy,
+        RoomPrivacy privacy,
         Map<String, Affiliation> affiliations,
         boolean locked,
         String salt,
@@ -41,24 +41,24 @@ public record Room(
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
     /** This many affiliations fit into one row with a safety margin. */
-    public static final int MOST_AFFILIATIONS = 5000;
+    public static final int MAX_AFFILIATIONS = 5000;
 
     public Room {
         affiliations = Collections.unmodifiableMap(new LinkedHashMap<>(affiliations));
     }
 
-    public Affiliation affiliation(Jid who) {
-        Affiliation own = affiliations.get(who.bare().toString());
+    public Affiliation affiliation(Jid user) {
+        Affiliation own = affiliations.get(user.bare().toString());
         if (own != null) {
             return own;
         }
         // XEP-0045 9.2: the ban of a domain applies to all of its users who have no affiliation of their own.
-        return affiliations.get(who.domain()) == Affiliation.OUTCAST ? Affiliation.OUTCAST : Affiliation.NONE;
+        return affiliations.get(user.domain()) == Affiliation.OUTCAST ? Affiliation.OUTCAST : Affiliation.NONE;
     }
 
     /** Returns whether the user's affiliation allows it to be in the room, regardless of how it joined. */
-    public boolean admits(Jid who) {
-        Affiliation affiliation = affiliation(who);
+    public boolean admits(Jid user) {
+        Affiliation affiliation = affiliation(user);
         return affiliation != Affiliation.OUTCAST && (!config.membersOnly() || affiliation.atLeast(Affiliation.MEMBER));
     }
 
@@ -66,7 +66,7 @@ public record Room(
         return new Room(other, privacy, affiliations, false, salt, subject, version);
     }
 
-    public Room with(Privacy other) {
+    public Room with(RoomPrivacy other) {
         return new Room(config, other, affiliations, locked, salt, subject, version);
     }
 
@@ -96,8 +96,8 @@ public record Room(
                         == 1;
     }
 
-    public String idOf(Jid who) {
-        return OccupantIds.of(salt, who);
+    public String occupantId(Jid user) {
+        return OccupantIds.of(salt, user);
     }
 
     /** Returns an unguessable ID of this room, which reveals nothing about the occupant IDs. */
@@ -114,7 +114,7 @@ public record Room(
             out.writeInt(affiliations.size());
             for (Map.Entry<String, Affiliation> each : affiliations.entrySet()) {
                 out.writeUTF(each.getKey());
-                out.writeUTF(each.getValue().word());
+                out.writeUTF(each.getValue().value());
             }
             out.writeBoolean(subject != null);
             if (subject != null) {
@@ -144,7 +144,7 @@ public record Room(
                 long at = in.readLong();
                 subject = new Subject(nick, in.readNBytes(in.readInt()), at);
             }
-            Privacy privacy = in.available() > 0 ? Privacy.read(in) : Privacy.DEFAULT;
+            RoomPrivacy privacy = in.available() > 0 ? RoomPrivacy.read(in) : RoomPrivacy.DEFAULT;
             return new Room(config, privacy, affiliations, locked, salt, subject, row.version());
         });
     }

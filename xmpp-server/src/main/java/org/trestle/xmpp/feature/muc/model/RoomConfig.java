@@ -12,12 +12,12 @@ import java.io.IOException;
  * @param listed whether the room is listed in service discovery
  * @param membersOnly whether only members may join
  * @param moderated whether non-members join as visitors
- * @param open whether all occupants see real JIDs, not only moderators
- * @param invites whether participants may invite, not only administrators
- * @param subjects whether participants may change the subject, not only moderators
+ * @param nonAnonymous whether all occupants see real JIDs, not only moderators
+ * @param allowInvites whether participants may invite, not only administrators
+ * @param allowSubjectChange whether participants may change the subject, not only moderators
  * @param password the password, or empty if there is none
- * @param most the maximum number of occupants; 0 if the owner has set no limit
- * @param history the maximum number of messages that a joining user receives
+ * @param maxOccupants the maximum number of occupants; 0 if the owner has set no limit
+ * @param historyLength the maximum number of messages that a joining user receives
  */
 public record RoomConfig(
         String name,
@@ -27,13 +27,13 @@ public record RoomConfig(
         boolean listed,
         boolean membersOnly,
         boolean moderated,
-        boolean open,
-        boolean invites,
-        boolean subjects,
+        boolean nonAnonymous,
+        boolean allowInvites,
+        boolean allowSubjectChange,
         String password,
-        int most,
-        int history) {
-    public static final int MOST_HISTORY = 50;
+        int maxOccupants,
+        int historyLength) {
+    public static final int MAX_HISTORY_MESSAGES = 50;
 
     public static final RoomConfig DEFAULT =
             new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
@@ -43,7 +43,7 @@ public record RoomConfig(
             new RoomConfig("", "", "", false, false, false, false, true, true, false, "", 0, 20);
 
     /** Returns this configuration with the settings that are fixed for meeting rooms. */
-    public RoomConfig ofMeeting() {
+    public RoomConfig forMeeting() {
         return new RoomConfig(
                 name,
                 description,
@@ -53,11 +53,11 @@ public record RoomConfig(
                 membersOnly,
                 false,
                 true,
-                invites,
-                subjects,
+                allowInvites,
+                allowSubjectChange,
                 password,
-                most,
-                history);
+                maxOccupants,
+                historyLength);
     }
 
     public void write(DataOutputStream out) throws IOException {
@@ -68,12 +68,12 @@ public record RoomConfig(
         out.writeBoolean(listed);
         out.writeBoolean(membersOnly);
         out.writeBoolean(moderated);
-        out.writeBoolean(open);
-        out.writeBoolean(invites);
-        out.writeBoolean(subjects);
+        out.writeBoolean(nonAnonymous);
+        out.writeBoolean(allowInvites);
+        out.writeBoolean(allowSubjectChange);
         out.writeUTF(password);
-        out.writeInt(most);
-        out.writeInt(history);
+        out.writeInt(maxOccupants);
+        out.writeInt(historyLength);
     }
 
     static RoomConfig read(DataInputStream in) throws IOException {

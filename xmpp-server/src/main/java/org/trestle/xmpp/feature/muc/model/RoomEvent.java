@@ -22,10 +22,10 @@ public sealed interface RoomEvent {
      * @param occupant the sender's occupant ID (XEP-0421)
      * @param at the time of receipt, in milliseconds since the epoch
      */
-    record Said(String nick, String session, String occupant, String id, String lang, byte[] content, long at)
+    record GroupMessage(String nick, String session, String occupant, String id, String lang, byte[] content, long at)
             implements RoomEvent {
         /** Returns whether the occupant is the sender, still has the same nickname, and has voice. */
-        public boolean mayBeSaidBy(@Nullable Occupant who) {
+        public boolean mayBeSentBy(@Nullable Occupant who) {
             return who != null
                     && who.session().equals(session)
                     && who.nick().equals(nick)
@@ -37,34 +37,34 @@ public sealed interface RoomEvent {
      * Returns a notification that is sent in an occupant's name as a side effect of its action. It is not stored in the
      * history.
      */
-    static Said said(Room room, Occupant who, Element content) {
+    static GroupMessage notification(Room room, Occupant who, Element content) {
         byte[] bytes = Payload.of(content).bytes();
-        return new Said(who.nick(), who.session(), room.idOf(who.jid()), "", "", bytes, 0);
+        return new GroupMessage(who.nick(), who.session(), room.occupantId(who.jid()), "", "", bytes, 0);
     }
 
     /** An occupant has joined, or has rejoined to receive the room's state again. */
-    record Came(String session, List<Integer> codes, HistoryRequest history) implements RoomEvent {}
+    record Joined(String session, List<Integer> codes, HistoryRequest history) implements RoomEvent {}
 
     /** An occupant's presence, role or affiliation has changed. */
-    record Changed(String nick, List<Integer> codes, Reason reason) implements RoomEvent {}
+    record PresenceChanged(String nick, List<Integer> codes, Reason reason) implements RoomEvent {}
 
     /**
      * An occupant has left or given up a nickname.
      *
      * @param who the occupant before it left
-     * @param still whether another session keeps the nickname; if so, only the departing session is notified
-     * @param renamed the new nickname, or empty
-     * @param more additional XML for the unavailable presence, such as a {@code destroy} element, or empty
+     * @param nicknameRetained whether another session keeps the nickname; if so, only the departing session is notified
+     * @param newNick the new nickname, or empty
+     * @param extraXml additional XML for the unavailable presence, such as a {@code destroy} element, or empty
      */
-    record Went(
+    record Left(
             Occupant who,
-            boolean still,
+            boolean nicknameRetained,
             Affiliation affiliation,
             List<Integer> codes,
             Reason reason,
-            String renamed,
+            String newNick,
             byte[] content,
-            String more)
+            String extraXml)
             implements RoomEvent {}
 
     /** The room's configuration has changed (XEP-0045 10.2.1). */
@@ -93,40 +93,40 @@ public sealed interface RoomEvent {
     }
 
     private static void write(RoomEvent event, DataOutputStream out) throws IOException {
-        if (event instanceof Said said) {
+        if (event instanceof GroupMessage notification) {
             out.writeByte(0);
-            out.writeUTF(said.nick);
-            out.writeUTF(said.session);
-            out.writeUTF(said.occupant);
-            out.writeUTF(said.id);
-            out.writeUTF(said.lang);
-            out.writeLong(said.at);
-            bytes(out, said.content);
-        } else if (event instanceof Came came) {
+            out.writeUTF(notification.nick);
+            out.writeUTF(notification.session);
+            out.writeUTF(notification.occupant);
+            out.writeUTF(notification.id);
+            out.writeUTF(notification.lang);
+            out.writeLong(notification.at);
+            bytes(out, notification.content);
+        } else if (event instanceof Joined joined) {
             out.writeByte(1);
-            out.writeUTF(came.session);
-            codes(out, came.codes);
-            came.history.write(out);
-        } else if (event instanceof Changed changed) {
+            out.writeUTF(joined.session);
+            codes(out, joined.codes);
+            joined.history.write(out);
+        } else if (event instanceof PresenceChanged changed) {
             out.writeByte(2);
             out.writeUTF(changed.nick);
             codes(out, changed.codes);
             reason(out, changed.reason);
-        } else if (event instanceof Went went) {
+        } else if (event instanceof Left left) {
             out.writeByte(3);
-            out.writeUTF(went.who.place());
+            out.writeUTF(left.who.keySuffix());
             // Only a kick needs the last presence, in which the listeners look up the display name.
-            bytes(out, (went.codes.contains(307) ? went.who : went.who.with(new byte[0])).encode());
-            out.writeBoolean(went.still);
-            out.writeUTF(went.affiliation.word());
-            codes(out, went.codes);
-            reason(out, went.reason);
-            out.writeUTF(went.renamed);
-            bytes(out, went.content);
-            out.writeUTF(went.more);
-        } else if (event instanceof Reconfigured told) {
+            bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
+            out.writeBoolean(left.nicknameRetained);
+            out.writeUTF(left.affiliation.value());
+            codes(out, left.codes);
+            reason(out, left.reason);
+            out.writeUTF(left.newNick);
+            bytes(out, left.content);
+            out.writeUTF(left.extraXml);
+        } else if (event instanceof Reconfigured reconfigured) {
             out.writeByte(4);
-            codes(out, told.codes);
+            codes(out, reconfigured.codes);
         }
     }
 
@@ -140,18 +140,18 @@ public sealed interface RoomEvent {
                 String id = in.readUTF();
                 String lang = in.readUTF();
                 long at = in.readLong();
-                yield new Said(nick, session, occupant, id, lang, bytes(in), at);
+                yield new GroupMessage(nick, session, occupant, id, lang, bytes(in), at);
             }
-            case 1 -> new Came(in.readUTF(), codes(in), HistoryRequest.read(in));
-            case 2 -> new Changed(in.readUTF(), codes(in), reason(in));
+            case 1 -> new Joined(in.readUTF(), codes(in), HistoryRequest.read(in));
+            case 2 -> new PresenceChanged(in.readUTF(), codes(in), reason(in));
             case 3 -> {
                 String place = in.readUTF();
                 Occupant who = Occupant.decode(place, new Row("", "", bytes(in), 0));
-                boolean still = in.readBoolean();
+                boolean nicknameRetained = in.readBoolean();
                 @Nullable Affiliation affiliation = Affiliation.of(in.readUTF());
-                yield new Went(
+                yield new Left(
                         who,
-                        still,
+                        nicknameRetained,
                         affiliation == null ? Affiliation.NONE : affiliation,
                         codes(in),
                         reason(in),

@@ -6,29 +6,29 @@ import org.trestle.xmpp.jid.BareJid;
  * Receives room events in log order on every node. The methods run on the thread that applies the log and must not
  * block.
  *
- * <p>Work that must happen once per cluster is done by the node that has the session ({@code isHere}) or, if that node
+ * <p>Work that must happen once per cluster is done by the node that has the session ({@code isLocal}) or, if that node
  * has failed, by the first node to attempt it.
  */
 public interface RoomListener {
 
     /** Called when an occupant has joined or rejoined, after its presence has been broadcast. */
-    default void came(BareJid room, Occupant who, boolean isHere) {}
+    default void onJoined(BareJid room, Occupant occupant, boolean isLocal) {}
 
     /** Called when an occupant's presence, role or affiliation has changed. */
-    default void changed(BareJid room, Occupant who, boolean isHere) {}
+    default void onPresenceChanged(BareJid room, Occupant occupant, boolean isLocal) {}
 
     /** Called when an occupant has left. */
-    default void went(BareJid room, Occupant who, boolean isHere) {}
+    default void onLeft(BareJid room, Occupant occupant, boolean isLocal) {}
 
     /**
-     * Called when an occupant has been kicked by the occupant with the nickname {@code by}. {@link #went} is also
+     * Called when an occupant has been kicked by the occupant with the nickname {@code by}. {@link #onLeft} is also
      * called.
      */
-    default void removed(BareJid room, Occupant who, String by, boolean isHere) {}
+    default void onKicked(BareJid room, Occupant occupant, String by, boolean isLocal) {}
 
     /** Called when the subject of a meeting has changed. */
-    default void retitled(BareJid room) {}
+    default void onSubjectChanged(BareJid room) {}
 
     /** Called when a room has been deleted together with its data. */
-    default void ended(BareJid room) {}
+    default void onDestroyed(BareJid room) {}
 }

@@ -24,7 +24,7 @@ import org.trestle.xmpp.xml.Element;
  */
 public interface RoomRules {
     /** Plain XEP-0045 behavior. */
-    RoomRules USUAL = new RoomRules() {};
+    RoomRules DEFAULT = new RoomRules() {};
 
     /**
      * Returns whether each room serves one meeting. Such a room is unlocked from the start, non-anonymous, unlisted and
@@ -35,12 +35,12 @@ public interface RoomRules {
     }
 
     /** Returns the error if the user may not create the room, and otherwise null. */
-    default @Nullable StanzaError founding(BareJid room, Jid founder) {
+    default @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
         return null;
     }
 
     /** Adds further writes, to the {@code of-room.*} tables, to the change that creates a room. */
-    default void founded(Change.Builder change, BareJid room, long now) {}
+    default void onCreated(Change.Builder change, BareJid room, long now) {}
 
     /** Returns the initial subject of a new room, or null if there is none. */
     default @Nullable String subject(BareJid room) {
@@ -48,12 +48,12 @@ public interface RoomRules {
     }
 
     /** Returns whether an empty room is kept because users are expected to return. */
-    default boolean isAwaited(BareJid room) {
+    default boolean keepsEmptyRoom(BareJid room) {
         return false;
     }
 
     /** Returns the error if the user may not use this nickname, and otherwise null. */
-    default @Nullable StanzaError naming(BareJid room, String nick, Jid who) {
+    default @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
         return null;
     }
 
@@ -61,23 +61,23 @@ public interface RoomRules {
      * Returns whether the user is a service account, which owns every room, needs no password and does not count
      * towards the occupant limit.
      */
-    default boolean isHelper(Jid who) {
+    default boolean isServiceAccount(Jid user) {
         return false;
     }
 
     /** Returns whether the meeting depends on this user, so that no occupant may kick or demote it. */
-    default boolean isNeeded(Jid who) {
+    default boolean isRequired(Jid user) {
         return false;
     }
 
     /** Returns the affiliation that the user gets on joining, or null to keep the stored affiliation. */
-    default @Nullable Affiliation affiliation(BareJid room, Jid who) {
+    default @Nullable Affiliation affiliation(BareJid room, Jid user) {
         return null;
     }
 
-    /** Returns the error to send to a user whose join was refused with {@code why}. */
-    default StanzaError refusal(BareJid room, Presence newcomer, StanzaError why) {
-        return why;
+    /** Returns the error to send to a user whose join was refused with {@code error}. */
+    default StanzaError refusal(BareJid room, Presence newcomer, StanzaError error) {
+        return error;
     }
 
     /** Returns the content of a message or presence for a room without the elements that these rules reserve for the server. */
@@ -86,23 +86,23 @@ public interface RoomRules {
     }
 
     /** Returns the content of an occupant's presence with the elements that the server adds. */
-    default byte[] presence(BareJid room, Jid who, byte[] said) {
-        return said;
+    default byte[] presence(BareJid room, Jid user, byte[] original) {
+        return original;
     }
 
     /** Returns the elements that are added only to the occupant's self-presence. */
-    default List<Element> ownPresence(Occupant who) {
+    default List<Element> selfPresence(Occupant user) {
         return List.of();
     }
 
     /** Returns the error if the occupant may not send this request to another occupant, and otherwise null. */
-    default @Nullable StanzaError asking(BareJid room, Occupant who, Iq request) {
+    default @Nullable StanzaError checkRequest(BareJid room, Occupant user, Iq request) {
         return null;
     }
 
     /** Returns an occupant's groupchat message with the elements that the server adds. */
-    default Message message(Occupant who, Message said) {
-        return said;
+    default Message message(Occupant user, Message original) {
+        return original;
     }
 
     /** Returns whether {@code receiver} gets the presence and messages of {@code other}. */
@@ -114,12 +114,12 @@ public interface RoomRules {
      * Adds further writes to a change that turns members-only on or off. The returned elements are broadcast in the
      * name of the occupant who made the change.
      */
-    default List<Element> configured(Change.Builder change, BareJid room, boolean membersOnly) {
+    default List<Element> onMembersOnlyChanged(Change.Builder change, BareJid room, boolean membersOnly) {
         return List.of();
     }
 
     /** Returns the elements that are broadcast in the inviter's name when this user is invited. */
-    default List<Element> invited(BareJid room, Jid whom) {
+    default List<Element> onInvited(BareJid room, Jid invitee) {
         return List.of();
     }
 
@@ -135,7 +135,7 @@ public interface RoomRules {
      * Returns whether the main room to which this room belongs has a lobby. This room then also advertises itself as
      * members-only.
      */
-    default boolean isBehindDoor(BareJid room) {
+    default boolean hasLobby(BareJid room) {
         return false;
     }
 
@@ -145,7 +145,7 @@ public interface RoomRules {
     }
 
     /** Handles a message to the service itself. Returns false if the service does not accept it. */
-    default boolean takes(Message message, Endpoint sender) {
+    default boolean handleServiceMessage(Message message, Endpoint sender) {
         return false;
     }
 
@@ -153,7 +153,7 @@ public interface RoomRules {
      * Returns the stanzas that a joining occupant receives before its self-presence. Called on the nodes that deliver
      * to its session.
      */
-    default List<Stanza> greeting(BareJid room, Occupant newcomer) {
+    default List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
         return List.of();
     }
 }

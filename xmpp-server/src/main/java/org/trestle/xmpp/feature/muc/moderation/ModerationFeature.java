@@ -25,6 +25,6 @@ public final class ModerationFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        muc.rooms().extend(new Moderations(context.site().timers()));
+        muc.rooms().extend(new ModerationHandler(context.services().timers()));
     }
 }

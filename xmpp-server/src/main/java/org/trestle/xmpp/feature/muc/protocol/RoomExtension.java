@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature.muc.protocol;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.BareJid;
@@ -30,19 +30,19 @@ public interface RoomExtension {
         return List.of();
     }
 
-    /** Returns whether {@link #take} handles an IQ request to a room with this child element. */
-    default boolean wants(Iq.Type type, Element request) {
+    /** Returns whether {@link #handle} handles an IQ request to a room with this child element. */
+    default boolean handles(Iq.Type type, Element request) {
         return false;
     }
 
     /** Handles a request, and replies through {@link RoomQuery#read} or {@link RoomQuery#change}. */
-    default void take(RoomQuery query) throws Refused {}
+    default void handle(RoomQuery query) throws RoomException {}
 
     /**
      * Returns whether the room itself replies with a result when an occupant sends this request to its own occupant
      * JID.
      */
-    default boolean confirms(Element request) {
+    default boolean answersForOccupant(Element request) {
         return false;
     }
 
@@ -50,7 +50,7 @@ public interface RoomExtension {
      * Refuses a message that must not pass through a room. This is called for every message, so it should avoid
      * parsing.
      */
-    default void screen(Message message) throws Refused {}
+    default void checkMessage(Message message) throws RoomException {}
 
     /**
      * Returns additional elements for an invitation that the room forwards. {@code invite} is the element that the

@@ -4,19 +4,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.xmpp.feature.muc.commit.RoomWork;
+import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.Archived;
+import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Refused;
 import org.trestle.xmpp.feature.muc.model.Retraction;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
-import org.trestle.xmpp.feature.muc.store.RoomBook;
 import org.trestle.xmpp.feature.muc.store.RoomHistory;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Endpoint;
@@ -33,23 +33,23 @@ import org.trestle.xmpp.xml.Element;
 public final class RoomQuery {
     /** Produces the stanzas for the requester, with the IQ reply last. */
     public interface Reading {
-        List<Stanza> read() throws Refused;
+        List<Stanza> read() throws RoomException;
     }
 
     /** Adds the writes of the request. It adds none if the room is already in the requested state. */
     public interface Edit {
-        void make(Change.Builder change) throws Refused;
+        void make(Change.Builder change) throws RoomException;
     }
 
-    private final RoomBook book;
-    private final RoomWork work;
+    private final RoomStore store;
+    private final RoomCommitter committer;
     private final BareJid room;
     private final Iq iq;
     private final Endpoint sender;
 
-    RoomQuery(RoomBook book, RoomWork work, BareJid room, Iq iq, Endpoint sender) {
-        this.book = book;
-        this.work = work;
+    RoomQuery(RoomStore store, RoomCommitter committer, BareJid room, Iq iq, Endpoint sender) {
+        this.store = store;
+        this.committer = committer;
         this.room = room;
         this.iq = iq;
         this.sender = sender;
@@ -67,89 +67,89 @@ public final class RoomQuery {
         return room;
     }
 
-    public Jid asker() {
-        return RoomRequests.from(iq);
+    public Jid requester() {
+        return RoomStanzaDispatcher.from(iq);
     }
 
     /** Returns the requester's occupant, or null if this session is not in the room. */
     public @Nullable Occupant occupant() {
-        return book.at(room).with(sender.id());
+        return store.at(room).occupantOf(sender.id());
     }
 
-    public Affiliation affiliation() throws Refused {
-        return known().affiliation(asker());
+    public Affiliation affiliation() throws RoomException {
+        return existingRoom().affiliation(requester());
     }
 
     /** Returns the requester's occupant ID (XEP-0421). */
-    public Element occupantId() throws Refused {
-        return OccupantIds.element(known().idOf(asker()));
+    public Element occupantId() throws RoomException {
+        return OccupantIds.element(existingRoom().occupantId(requester()));
     }
 
-    private Room known() throws Refused {
-        LiveRoom live = book.at(room);
-        Refused.when(
-                book.rules(live).areMeetings() && occupant() == null,
+    private Room existingRoom() throws RoomException {
+        LiveRoom live = store.at(room);
+        RoomException.when(
+                store.rules(live).areMeetings() && occupant() == null,
                 Condition.FORBIDDEN,
                 "only occupants may query this room");
-        return RoomEntry.room(live);
+        return RoomPresenceHandler.room(live);
     }
 
     /**
      * Returns the history that the requester would receive by joining, oldest first. A user outside the room is refused
      * unless its JID alone would admit it.
      */
-    public List<Archived> history() throws Refused {
-        Room known = known();
+    public List<ArchivedMessage> history() throws RoomException {
+        Room existingRoom = existingRoom();
         Occupant inside = occupant();
-        Affiliation affiliation = known.affiliation(asker());
+        Affiliation affiliation = existingRoom.affiliation(requester());
         boolean free = affiliation == Affiliation.OWNER
-                || (!known.locked() && known.config().password().isEmpty());
-        boolean getsIn = inside != null || (free && !book.hasRules(room.domain()));
-        Refused.when(
-                !getsIn || !known.admits(asker()),
+                || (!existingRoom.locked() && existingRoom.config().password().isEmpty());
+        boolean mayJoin = inside != null || (free && !store.hasRules(room.domain()));
+        RoomException.when(
+                !mayJoin || !existingRoom.admits(requester()),
                 Condition.FORBIDDEN,
                 "only users who may join this room may read its history");
         boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
-        return new RoomHistory(book).archive(book.at(room), known, asker(), moderates);
+        return new RoomHistory(store).archive(store.at(room), existingRoom, requester(), moderates);
     }
 
     /** Replies without changing the room. */
     public void read(Reading reading) {
         List<Stanza> answers = new ArrayList<>();
-        RoomWork.Decision decision = () -> {
-            known();
+        RoomCommitter.Decision decision = () -> {
+            existingRoom();
             answers.addAll(reading.read());
             return null;
         };
-        work.change(iq, sender, decision, () -> answers.forEach(each -> sender.deliver(each, null)));
+        committer.change(iq, sender, decision, () -> answers.forEach(each -> sender.deliver(each, null)));
     }
 
     /** Commits a change, and replies when every reachable node has applied it. */
     public void change(Edit edit) {
-        work.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
+        committer.changeForAll(iq, sender, () -> decide(edit), () -> sender.deliver(iq.result(), null));
     }
 
-    private @Nullable Change decide(Edit edit) throws Refused {
+    private @Nullable Change decide(Edit edit) throws RoomException {
         // Rewriting the unchanged room makes the change conditional on the room still existing with the same owners.
         Change.Builder change = Change.of();
-        book.put(change, book.at(room), known());
+        store.put(change, store.at(room), existingRoom());
         edit.make(change);
         Change all = change.build();
         return all.ops().size() == 1 ? null : all;
     }
 
     /** Refuses anonymous users and guests; {@code action} completes "only users with a permanent account may". */
-    public void requireAccount(String action) throws Refused {
-        book.limits().requireAccount(asker(), action);
+    public void requireAccount(String action) throws RoomException {
+        store.limits().requireAccount(requester(), action);
     }
 
     /** Adds a notification that makes all occupants read the room's information again (status code 104). */
     public void reconfigured(Change.Builder change) {
-        book.tell(change, book.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
+        store.publish(change, store.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
     }
 
     /** Adds the removal of a message from the history, and the notification of all occupants. */
-    public void retract(Change.Builder change, Retraction retraction) throws Refused {
-        new RoomHistory(book).retract(change, book.at(room), retraction);
+    public void retract(Change.Builder change, Retraction retraction) throws RoomException {
+        new RoomHistory(store).retract(change, store.at(room), retraction);
     }
 }

@@ -37,7 +37,7 @@ public final class SelfPingFeature implements Feature, RoomExtension {
     }
 
     @Override
-    public boolean confirms(Element request) {
+    public boolean answersForOccupant(Element request) {
         return request.is("ping", "urn:xmpp:ping");
     }
 }

@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
-import org.trestle.xmpp.feature.muc.model.Archived;
+import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.HistoryRequest;
-import org.trestle.xmpp.feature.muc.model.Kept;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
-import org.trestle.xmpp.feature.muc.model.Muc;
+import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Origin;
-import org.trestle.xmpp.feature.muc.model.Refused;
 import org.trestle.xmpp.feature.muc.model.Retraction;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.Said;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.BareJid;
@@ -34,24 +34,24 @@ import org.trestle.xmpp.xml.Element;
 /** Builds the discussion history (XEP-0045 7.2.13) and the archive of a room for individual readers. */
 public final class RoomHistory {
     /** A message with its log index. {@code key} is the key of its row, and is empty for a tombstone. */
-    private record Entry(String key, long version, String id, Kept kept) {
+    private record Entry(String key, long version, String id, HistoryEntry stored) {
         boolean isTombstone() {
             return key.isEmpty();
         }
     }
 
-    private final RoomBook book;
+    private final RoomStore store;
 
-    public RoomHistory(RoomBook book) {
-        this.book = book;
+    public RoomHistory(RoomStore store) {
+        this.store = store;
     }
 
     /**
      * Builds a groupchat message without a recipient. {@code version} is its log index, and {@code more} is appended to
      * its content.
      */
-    public static Message message(LiveRoom live, Said said, long version, Element... more) {
-        return message(live, said, id(version), more);
+    public static Message message(LiveRoom live, GroupMessage event, long version, Element... more) {
+        return message(live, event, id(version), more);
     }
 
     private static String id(long version) {
@@ -62,82 +62,82 @@ public final class RoomHistory {
         return id(version) + "-" + key.substring(key.indexOf('/') + 1);
     }
 
-    private static Message message(LiveRoom live, Said said, String id, Element... more) {
+    private static Message message(LiveRoom live, GroupMessage event, String id, Element... more) {
         List<Element> added = new ArrayList<>();
-        added.add(Element.of("stanza-id", Muc.STANZA_ID)
+        added.add(Element.of("stanza-id", MucElements.STANZA_ID)
                 .attribute("by", live.address().toString())
                 .attribute("id", id)
                 .build());
-        if (!said.occupant().isEmpty()) {
-            added.add(OccupantIds.element(said.occupant()));
+        if (!event.occupant().isEmpty()) {
+            added.add(OccupantIds.element(event.occupant()));
         }
         added.addAll(List.of(more));
         return new Message(
                 Message.Type.GROUPCHAT,
                 null,
-                said.nick().isEmpty() ? live.address() : live.of(said.nick()),
-                said.id().isEmpty() ? null : said.id(),
-                said.lang().isEmpty() ? null : said.lang(),
-                Muc.with(said.content(), added.toArray(Element[]::new)));
+                event.nick().isEmpty() ? live.address() : live.occupantJid(event.nick()),
+                event.id().isEmpty() ? null : event.id(),
+                event.lang().isEmpty() ? null : event.lang(),
+                MucElements.with(event.content(), added.toArray(Element[]::new)));
     }
 
     /** Returns all entries, oldest first. */
     private List<Entry> all(LiveRoom live) {
         List<Entry> all = new ArrayList<>();
-        List<Row> rows = book.history(live);
-        Map<Long, Integer> atPlace = new HashMap<>();
-        rows.forEach(row -> atPlace.merge(row.version(), 1, Integer::sum));
+        List<Row> rows = store.history(live);
+        Map<Long, Integer> rowsPerIndex = new HashMap<>();
+        rows.forEach(row -> rowsPerIndex.merge(row.version(), 1, Integer::sum));
         for (Row row : rows) {
             // All messages that were restored from a backup share one log index.
-            boolean shared = atPlace.getOrDefault(row.version(), 0) > 1;
+            boolean shared = rowsPerIndex.getOrDefault(row.version(), 0) > 1;
             String id = shared ? id(row.version(), row.key()) : id(row.version());
-            Kept kept = Kept.decode(row.value());
-            all.add(new Entry(row.key(), row.version(), id, kept));
-            Kept.Tombstone gone = kept.tombstone();
+            HistoryEntry stored = HistoryEntry.decode(row.value());
+            all.add(new Entry(row.key(), row.version(), id, stored));
+            HistoryEntry.Tombstone gone = stored.tombstone();
             if (gone != null && !shared && gone.version() < row.version()) {
-                all.add(new Entry("", gone.version(), gone.id(), gone.left()));
+                all.add(new Entry("", gone.version(), gone.id(), gone.remains()));
             }
         }
         all.sort(Comparator.comparingLong(Entry::version)
-                .thenComparingLong(each -> each.kept().said().at()));
+                .thenComparingLong(each -> each.stored().message().at()));
         return all;
     }
 
     /** Returns those of the most recent messages that the reader would receive if they were sent now. */
-    private List<Entry> readBy(LiveRoom live, Jid reader) {
+    private List<Entry> visibleTo(LiveRoom live, Jid reader) {
         Room room = live.room();
-        RoomRules rules = book.rules(live);
+        RoomRules rules = store.rules(live);
         List<Entry> all = all(live);
         return all.stream()
-                .skip(Math.max(0, all.size() - (room == null ? 0 : room.config().history())))
-                .filter(each -> sees(rules, live.address(), reader, each.kept()))
+                .skip(Math.max(0, all.size() - (room == null ? 0 : room.config().historyLength())))
+                .filter(each -> sees(rules, live.address(), reader, each.stored()))
                 .toList();
     }
 
-    private static boolean sees(RoomRules rules, BareJid room, Jid reader, Kept kept) {
-        if (rules.equals(RoomRules.USUAL) || kept.said().nick().isEmpty()) {
+    private static boolean sees(RoomRules rules, BareJid room, Jid reader, HistoryEntry stored) {
+        if (rules.equals(RoomRules.DEFAULT) || stored.message().nick().isEmpty()) {
             return true;
         }
         Jid sender =
-                kept.sender().isEmpty() ? room : Jid.of(kept.sender()); // An unknown sender counts as unprivileged.
+                stored.sender().isEmpty() ? room : Jid.of(stored.sender()); // An unknown sender counts as unprivileged.
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
 
     /** Returns the history for a joining occupant, oldest first. */
     public List<Stanza> since(LiveRoom live, Occupant to, HistoryRequest wanted) {
         List<Stanza> last = new ArrayList<>();
-        List<Entry> all = wanted.stanzas() == 0 || wanted.chars() == 0 ? List.of() : readBy(live, to.jid());
+        List<Entry> all = wanted.stanzas() == 0 || wanted.chars() == 0 ? List.of() : visibleTo(live, to.jid());
         int chars = 0;
         for (int i = all.size() - 1; i >= 0 && last.size() < wanted.stanzas(); i--) {
             Entry entry = all.get(i);
             if (entry.isTombstone()) {
                 continue;
             }
-            Said said = entry.kept().said();
-            Message message = message(live, said, entry.id(), Muc.delay(live.address(), said.at()))
+            GroupMessage event = entry.stored().message();
+            Message message = message(live, event, entry.id(), MucElements.delay(live.address(), event.at()))
                     .withTo(to.jid());
             chars += wanted.chars() == Integer.MAX_VALUE ? 0 : chars(message);
-            if (said.at() < wanted.since() || chars > wanted.chars()) {
+            if (event.at() < wanted.since() || chars > wanted.chars()) {
                 break;
             }
             last.add(0, message);
@@ -155,33 +155,35 @@ public final class RoomHistory {
      * Returns the archive, oldest first. A sender who was anonymous at the time stays anonymous, unless the reader
      * {@code moderates}.
      */
-    public List<Archived> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
-        return readBy(live, reader).stream()
+    public List<ArchivedMessage> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
+        return visibleTo(live, reader).stream()
                 .map(each -> archived(
                         live,
                         each,
-                        moderates || (room.config().open() && each.kept().open())))
+                        moderates
+                                || (room.config().nonAnonymous()
+                                        && each.stored().nonAnonymous())))
                 .toList();
     }
 
-    private static Archived archived(LiveRoom live, Entry entry, boolean named) {
-        Said said = entry.kept().said();
-        String sender = entry.kept().sender();
-        Instant at = Instant.ofEpochMilli(said.at());
-        if (!named || sender.isEmpty()) {
-            return new Archived(entry.id(), at, null, message(live, said, entry.id()));
+    private static ArchivedMessage archived(LiveRoom live, Entry entry, boolean showJid) {
+        GroupMessage event = entry.stored().message();
+        String sender = entry.stored().sender();
+        Instant at = Instant.ofEpochMilli(event.at());
+        if (!showJid || sender.isEmpty()) {
+            return new ArchivedMessage(entry.id(), at, null, message(live, event, entry.id()));
         }
-        Element who =
-                Muc.user(Element.of("item", Muc.USER).attribute("jid", sender).build(), List.of(), null);
-        return new Archived(entry.id(), at, Jid.of(sender), message(live, said, entry.id(), who));
+        Element who = MucElements.user(
+                Element.of("item", MucElements.USER).attribute("jid", sender).build(), List.of(), null);
+        return new ArchivedMessage(entry.id(), at, Jid.of(sender), message(live, event, entry.id(), who));
     }
 
     /**
      * Retracts a message. This also works for a message that has left the history, because clients still show it.
      * Nothing is written if the message is known to be retracted already.
      */
-    public void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws Refused {
-        Said notice = new Said(
+    public void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws RoomException {
+        GroupMessage notice = new GroupMessage(
                 "",
                 "",
                 "",
@@ -195,26 +197,26 @@ public final class RoomHistory {
                 .findFirst()
                 .orElse(null);
         if (target == null) {
-            Refused.when(
+            RoomException.when(
                     !isPast(live, retraction.target()),
                     Condition.ITEM_NOT_FOUND,
                     "this room has no message with this ID");
-            book.say(change, live, new Kept(notice, "", false, null), Origin.NONE);
+            store.publishMessage(change, live, new HistoryEntry(notice, "", false, null), EventOrigin.NONE);
         } else if (!target.isTombstone()) {
-            Refused.when(
-                    target.kept().said().nick().isEmpty(),
+            RoomException.when(
+                    target.stored().message().nick().isEmpty(),
                     Condition.NOT_ALLOWED,
                     "messages from the room itself cannot be retracted");
-            Kept left = target.kept().with(retraction.tombstone().bytes());
-            Kept.Tombstone tombstone = new Kept.Tombstone(target.version(), target.id(), left);
-            book.sayInstead(change, live, new Kept(notice, "", false, tombstone), target.key());
+            HistoryEntry left = target.stored().with(retraction.tombstone().bytes());
+            HistoryEntry.Tombstone tombstone = new HistoryEntry.Tombstone(target.version(), target.id(), left);
+            store.replaceMessage(change, live, new HistoryEntry(notice, "", false, tombstone), target.key());
         }
     }
 
     private boolean isPast(LiveRoom live, String id) {
         try {
             long version = Long.parseLong(id, Character.MAX_RADIX);
-            return version > 0 && version <= book.latest(live) && id(version).equals(id);
+            return version > 0 && version <= store.latest(live) && id(version).equals(id);
         } catch (NumberFormatException foreign) {
             return false;
         }

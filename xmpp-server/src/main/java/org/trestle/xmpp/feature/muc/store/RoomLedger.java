@@ -11,12 +11,12 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.muc.model.Kept;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Charge;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Kind;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Payer;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -58,23 +58,23 @@ public final class RoomLedger {
     final Object lock = new Object();
 
     private final Tables tables;
-    private final RoomBook book;
-    private final RoomTariff tariff;
+    private final RoomStore store;
+    private final RoomCostModel costModel;
     private final Map<String, Entry> rooms = new HashMap<>();
     private final Map<Payer, Usage> payers = new HashMap<>();
     private final Map<RoomPool, Long> pools = new EnumMap<>(RoomPool.class);
 
-    public RoomLedger(Tables tables, RoomBook book, RoomTariff tariff) {
+    public RoomLedger(Tables tables, RoomStore store, RoomCostModel costModel) {
         this.tables = tables;
-        this.book = book;
-        this.tariff = tariff;
+        this.store = store;
+        this.costModel = costModel;
     }
 
-    /** Must be called after {@link RoomBook#follow}, because the ledger reads the rooms that the store has decoded. */
+    /** Must be called after {@link RoomStore#follow}, because the ledger reads the rooms that the store has decoded. */
     public Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
         for (String table : TableCatalog.names()) {
-            if (RoomBook.holdsRooms(table)) {
+            if (RoomStore.isRoomTable(table)) {
                 watches.add(tables.watch(table, (before, after) -> {
                     Row row = after == null ? before : after;
                     if (row != null) {
@@ -89,10 +89,10 @@ public final class RoomLedger {
 
     private void changed(RowId id) {
         synchronized (lock) {
-            String address = RoomBook.roomOf(id.key());
+            String address = RoomStore.roomOf(id.key());
             Entry entry =
-                    rooms.computeIfAbsent(address, absent -> new Entry(payerOf(address), tariff.isMeeting(address)));
-            if (id.table().equals(RoomBook.ROOMS) || id.table().equals(RoomTariff.CREATORS)) {
+                    rooms.computeIfAbsent(address, absent -> new Entry(payerOf(address), costModel.isMeeting(address)));
+            if (id.table().equals(RoomStore.ROOMS) || id.table().equals(RoomCostModel.CREATORS)) {
                 review(address);
             }
             update(address, entry, id);
@@ -106,24 +106,24 @@ public final class RoomLedger {
     public void review(String address) {
         synchronized (lock) {
             Entry entry = rooms.get(address);
-            if (entry == null || tables.get(RoomBook.ROOMS, address) == null) {
+            if (entry == null || tables.get(RoomStore.ROOMS, address) == null) {
                 return;
             }
             Payer payer = payerOf(address);
-            boolean meeting = tariff.isMeeting(address);
+            boolean meeting = costModel.isMeeting(address);
             if (!payer.equals(entry.payer) || meeting != entry.meeting) {
                 entry.payer = payer;
                 entry.meeting = meeting;
                 List<RowId> ids = new ArrayList<>(entry.rows.keySet());
                 // The history is charged like the occupants who wrote it, so they go first.
-                ids.sort(Comparator.comparing(id -> !id.table().equals(RoomBook.OCCUPANTS)));
+                ids.sort(Comparator.comparing(id -> !id.table().equals(RoomStore.OCCUPANTS)));
                 ids.forEach(id -> update(address, entry, id));
             }
         }
     }
 
     private Payer payerOf(String address) {
-        return tariff.ofRoom(address, book.room(address));
+        return costModel.ofRoom(address, store.room(address));
     }
 
     /** Reads the row as it is now, so notifications and the initial scan may overlap in any order. */
@@ -143,34 +143,35 @@ public final class RoomLedger {
 
     private Charge price(String address, Entry entry, Row row) {
         return switch (row.table()) {
-            case RoomBook.OCCUPANTS ->
-                tariff.occupant(
+            case RoomStore.OCCUPANTS ->
+                costModel.occupant(
                         row.key(),
                         row.value(),
-                        tariff.ofUser(address, Occupant.decode("", row).jid()));
-            case RoomBook.EVENTS ->
-                RoomBook.isPassing(row.key())
+                        costModel.ofUser(address, Occupant.decode("", row).jid()));
+            case RoomStore.EVENTS ->
+                RoomStore.isTransient(row.key())
                         ? new Charge(entry.payer, Kind.OTHER, 0)
-                        : RoomTariff.history(row.key(), row.value().length, author(address, entry, row));
-            case RoomBook.ROOMS -> {
-                Room room = book.room(address);
-                yield RoomTariff.room(
+                        : RoomCostModel.history(row.key(), row.value().length, author(address, entry, row));
+            case RoomStore.ROOMS -> {
+                Room room = store.room(address);
+                yield RoomCostModel.room(
                         row.key(), row.value(), room != null && room.config().persistent(), entry.payer);
             }
-            default -> RoomTariff.other(row.key(), row.value(), entry.payer);
+            default -> RoomCostModel.other(row.key(), row.value(), entry.payer);
         };
     }
 
     private Payer author(String address, Entry entry, Row message) {
-        Kept kept = Kept.decode(message.value());
-        Occupant speaker = book.occupant(address, kept.said().session());
-        Charge seat =
-                speaker == null ? null : entry.rows.get(new RowId(RoomBook.OCCUPANTS, address + "/" + speaker.place()));
-        if (seat != null) {
-            return seat.payer(); // This is the usual case, and it avoids parsing a JID for each message.
+        HistoryEntry stored = HistoryEntry.decode(message.value());
+        Occupant occupant = store.occupant(address, stored.message().session());
+        Charge occupantCharge = occupant == null
+                ? null
+                : entry.rows.get(new RowId(RoomStore.OCCUPANTS, address + "/" + occupant.keySuffix()));
+        if (occupantCharge != null) {
+            return occupantCharge.payer(); // This is the usual case, and it avoids parsing a JID for each message.
         }
-        Jid sender = kept.sender().isEmpty() ? null : Jid.parse(kept.sender());
-        return sender == null ? entry.payer : tariff.ofUser(address, sender);
+        Jid sender = stored.sender().isEmpty() ? null : Jid.parse(stored.sender());
+        return sender == null ? entry.payer : costModel.ofUser(address, sender);
     }
 
     /** Adds a charge if {@code sign} is 1, and removes it if it is -1. */
@@ -201,7 +202,7 @@ public final class RoomLedger {
     @Nullable
     Charge charge(String table, String key) {
         synchronized (lock) {
-            Entry entry = rooms.get(RoomBook.roomOf(key));
+            Entry entry = rooms.get(RoomStore.roomOf(key));
             return entry == null ? null : entry.rows.get(new RowId(table, key));
         }
     }

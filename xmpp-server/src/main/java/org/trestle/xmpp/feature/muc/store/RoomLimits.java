@@ -5,8 +5,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Refused;
 import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.Setting;
@@ -37,12 +37,12 @@ public final class RoomLimits {
     private static final int TEMPORARY_AFFILIATIONS = 100;
 
     private final Tables tables;
-    private final RoomBook book;
+    private final RoomStore store;
     private final RoomQuota quota;
 
-    public RoomLimits(Tables tables, RoomBook book, RoomQuota quota) {
+    public RoomLimits(Tables tables, RoomStore store, RoomQuota quota) {
         this.tables = tables;
-        this.book = book;
+        this.store = store;
         this.quota = quota;
     }
 
@@ -60,13 +60,13 @@ public final class RoomLimits {
     }
 
     /** Refuses a session that is in too many rooms, or whose user has created too many. */
-    public void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws Refused {
+    public void checkRooms(LiveRoom live, Jid user, String session, boolean creates) throws RoomException {
         if (quota.isReserved(live, user)) {
             return;
         }
         int max = isTemporary(user) ? TEMPORARY_ROOMS_PER_SESSION : ROOMS_PER_SESSION;
         quota.refuseIf(
-                book.roomsOf(session).size() >= max,
+                store.roomsOf(session).size() >= max,
                 live,
                 user,
                 "this session is already in " + max + " rooms; leave one first");
@@ -83,12 +83,12 @@ public final class RoomLimits {
      *
      * @return whether the join must conflict with concurrent joins, because it takes one of the last places
      */
-    public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws Refused {
+    public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws RoomException {
         if (quota.isReserved(live, user)) {
             return false;
         }
         long max = maxOccupants(tables);
-        RoomRules rules = book.rules(live);
+        RoomRules rules = store.rules(live);
         boolean temporary = isTemporary(user);
         if (!rules.areMeetings() && !temporary && room.affiliation(user).atLeast(Affiliation.ADMIN)) {
             max += EXTRA_ADMINISTRATORS;
@@ -97,18 +97,18 @@ public final class RoomLimits {
         }
         long present = rules.areMeetings()
                 ? live.occupants().stream()
-                        .filter(each -> !rules.isHelper(each.jid()))
+                        .filter(each -> !rules.isServiceAccount(each.jid()))
                         .count()
                 : live.occupants().size();
         boolean contended = max - present <= CONTENDED_PLACES;
         // A pending join may already have been applied. Counting it twice must not cost the last places.
         long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
-        Refused.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
+        RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
         return contended;
     }
 
     /** Refuses an account that has reached its limit of persistent rooms. */
-    public void checkPersistentRooms(LiveRoom live, Jid user) throws Refused {
+    public void checkPersistentRooms(LiveRoom live, Jid user) throws RoomException {
         int max = maxPersistentRooms(tables);
         quota.refuseIf(
                 !quota.isReserved(live, user) && quota.usage(live, user).persistentRooms() >= max,
@@ -117,18 +117,18 @@ public final class RoomLimits {
                 "an account may have " + max + " persistent rooms; destroy one first");
     }
 
-    public void checkSubject(LiveRoom live, Jid user, byte[] content) throws Refused {
+    public void checkSubject(LiveRoom live, Jid user, byte[] content) throws RoomException {
         int max = isTemporary(user) ? TEMPORARY_SUBJECT_BYTES : SUBJECT_BYTES;
         quota.refuseIf(content.length > max, live, user, "the subject may have at most " + max + " bytes");
     }
 
     /** Keeps anonymous users and guests from filling the affiliation list of a room, even if they administer it. */
-    public void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws Refused {
+    public void checkAffiliations(LiveRoom live, Jid user, Room before, Room after) throws RoomException {
         int count = after.affiliations().size();
         quota.refuseIf(
                 count > TEMPORARY_AFFILIATIONS
                         && count > before.affiliations().size()
-                        && !book.rules(live).areMeetings()
+                        && !store.rules(live).areMeetings()
                         && isTemporary(user),
                 live,
                 user,
@@ -136,8 +136,9 @@ public final class RoomLimits {
     }
 
     /** Refuses anonymous users and guests, who may store nothing that could outlive their session. */
-    public void requireAccount(Jid user, String action) throws Refused {
-        Refused.when(isTemporary(user), Condition.NOT_ALLOWED, "only users with a permanent account may " + action);
+    public void requireAccount(Jid user, String action) throws RoomException {
+        RoomException.when(
+                isTemporary(user), Condition.NOT_ALLOWED, "only users with a permanent account may " + action);
     }
 
     boolean keepsHistory(LiveRoom live, Occupant sender, int bytes) {
@@ -148,15 +149,15 @@ public final class RoomLimits {
         return quota.historyBytes(live) > HISTORY_BYTES;
     }
 
-    public static void affiliations(int count) throws Refused {
-        Refused.when(
-                count > Room.MOST_AFFILIATIONS,
+    public static void affiliations(int count) throws RoomException {
+        RoomException.when(
+                count > Room.MAX_AFFILIATIONS,
                 Condition.RESOURCE_CONSTRAINT,
-                "a room may have at most " + Room.MOST_AFFILIATIONS + " affiliations");
+                "a room may have at most " + Room.MAX_AFFILIATIONS + " affiliations");
     }
 
-    public static void presence(byte[] content) throws Refused {
-        Refused.when(
+    public static void presence(byte[] content) throws RoomException {
+        RoomException.when(
                 content.length > PRESENCE_BYTES,
                 Condition.POLICY_VIOLATION,
                 "a presence in a room may have at most " + PRESENCE_BYTES + " bytes");

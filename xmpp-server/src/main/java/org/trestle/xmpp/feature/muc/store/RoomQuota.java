@@ -20,11 +20,11 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
+import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
 import org.trestle.xmpp.feature.muc.store.RoomLedger.Usage;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Charge;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Kind;
-import org.trestle.xmpp.feature.muc.store.RoomTariff.Payer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -56,8 +56,8 @@ public final class RoomQuota {
     private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
 
     private final Cluster cluster;
-    private final RoomBook book;
-    private final RoomTariff tariff;
+    private final RoomStore book;
+    private final RoomCostModel costModel;
     private final RoomLedger ledger;
     private final Map<RoomPool, Counter> refusals = new EnumMap<>(RoomPool.class);
 
@@ -69,10 +69,11 @@ public final class RoomQuota {
 
     private volatile Consumer<RoomPool> pressure = pool -> {};
 
-    public RoomQuota(Cluster cluster, RoomBook book, RoomTariff tariff, RoomLedger ledger, MeterRegistry registry) {
+    public RoomQuota(
+            Cluster cluster, RoomStore book, RoomCostModel costModel, RoomLedger ledger, MeterRegistry registry) {
         this.cluster = cluster;
         this.book = book;
-        this.tariff = tariff;
+        this.costModel = costModel;
         this.ledger = ledger;
         for (RoomPool pool : RoomPool.values()) {
             refusals.put(pool, Budget.observe(pool.resource, () -> ledger.used(pool), () -> limit(pool), registry));
@@ -121,28 +122,28 @@ public final class RoomQuota {
     }
 
     /** Refuses, and raises the alarm of the user's pool, if {@code exceeded}. */
-    void refuseIf(boolean exceeded, LiveRoom live, Jid user, String reason) throws Refused {
+    void refuseIf(boolean exceeded, LiveRoom live, Jid user, String reason) throws RoomException {
         if (exceeded) {
-            throw refusal(tariff.ofUser(live.address().toString(), user).pool(), reason);
+            throw refusal(costModel.ofUser(live.address().toString(), user).pool(), reason);
         }
     }
 
-    private Refused refusal(RoomPool pool, String reason) {
+    private RoomException refusal(RoomPool pool, String reason) {
         recordRefusal(pool);
-        return new Refused(Condition.RESOURCE_CONSTRAINT, reason);
+        return new RoomException(Condition.RESOURCE_CONSTRAINT, reason);
     }
 
     public boolean isTemporary(Jid user) {
-        return tariff.isTemporary(user);
+        return costModel.isTemporary(user);
     }
 
     /** Returns whether a user is a call bridge, or a service of Jitsi Meet in one of its rooms. */
     boolean isReserved(LiveRoom live, Jid user) {
-        return tariff.ofUser(live.address().toString(), user).pool() == RoomPool.RESERVED;
+        return costModel.ofUser(live.address().toString(), user).pool() == RoomPool.RESERVED;
     }
 
     Usage usage(LiveRoom live, Jid user) {
-        return ledger.usage(tariff.ofUser(live.address().toString(), user));
+        return ledger.usage(costModel.ofUser(live.address().toString(), user));
     }
 
     /** Returns whether the room as a whole is charged to an anonymous user, a guest or a meeting. */
@@ -174,8 +175,8 @@ public final class RoomQuota {
     }
 
     private Payer payerOf(String room, Occupant occupant) {
-        Charge seat = ledger.charge(RoomBook.OCCUPANTS, room + "/" + occupant.place());
-        return seat == null ? tariff.ofUser(room, occupant.jid()) : seat.payer();
+        Charge occupantCharge = ledger.charge(RoomStore.OCCUPANTS, room + "/" + occupant.keySuffix());
+        return occupantCharge == null ? costModel.ofUser(room, occupant.jid()) : occupantCharge.payer();
     }
 
     private boolean fits(RoomPool pool, long growth, int percent) {
@@ -206,7 +207,7 @@ public final class RoomQuota {
      * @param session the session that asked for the change, or null if a service makes it
      * @return a task that releases the reservation; it must run once, when the commit has succeeded or failed
      */
-    Runnable reserve(Change change, Priority priority, @Nullable String session) throws Refused {
+    Runnable reserve(Change change, Priority priority, @Nullable String session) throws RoomException {
         synchronized (ledger.lock) {
             Map<Payer, Growth> growths = new HashMap<>(4);
             String joined = measure(change, session, growths);
@@ -242,11 +243,11 @@ public final class RoomQuota {
     private @Nullable String measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
         String joined = null;
         for (Change.Op op : change.ops()) {
-            if (!RoomBook.holdsRooms(op.table())
-                    || (op.table().equals(RoomBook.EVENTS) && RoomBook.isPassing(op.key()))) {
+            if (!RoomStore.isRoomTable(op.table())
+                    || (op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key()))) {
                 continue;
             }
-            String room = RoomBook.roomOf(op.key());
+            String room = RoomStore.roomOf(op.key());
             Charge before = ledger.charge(op.table(), op.key());
             Charge after = op.delete() ? null : price(change, op, room, session);
             if (before != null) {
@@ -276,33 +277,33 @@ public final class RoomQuota {
 
     private Charge price(Change change, Change.Op op, String room, @Nullable String session) {
         return switch (op.table()) {
-            case RoomBook.OCCUPANTS -> {
+            case RoomStore.OCCUPANTS -> {
                 Jid user = Occupant.decode("", new Row(op.table(), op.key(), op.value(), 0))
                         .jid();
-                yield tariff.occupant(op.key(), op.value(), tariff.ofUser(room, user));
+                yield costModel.occupant(op.key(), op.value(), costModel.ofUser(room, user));
             }
-            case RoomBook.EVENTS -> {
+            case RoomStore.EVENTS -> {
                 Occupant sender = session == null ? null : book.occupant(room, session);
-                yield RoomTariff.history(
+                yield RoomCostModel.history(
                         op.key(), op.value().length, sender == null ? ledger.payer(room) : payerOf(room, sender));
             }
-            case RoomBook.ROOMS -> RoomTariff.room(op.key(), op.value(), false, payerAfter(change, room));
-            default -> RoomTariff.other(op.key(), op.value(), payerAfter(change, room));
+            case RoomStore.ROOMS -> RoomCostModel.room(op.key(), op.value(), false, payerAfter(change, room));
+            default -> RoomCostModel.other(op.key(), op.value(), payerAfter(change, room));
         };
     }
 
     private Payer payerAfter(Change change, String room) {
         for (Change.Op op : change.ops()) {
             if (!op.delete()
-                    && op.table().equals(RoomTariff.CREATORS)
+                    && op.table().equals(RoomCostModel.CREATORS)
                     && op.key().equals(room)) {
-                return tariff.ofUser(room, Jid.of(new String(op.value(), StandardCharsets.UTF_8)));
+                return costModel.ofUser(room, Jid.of(new String(op.value(), StandardCharsets.UTF_8)));
             }
         }
         return ledger.payer(room);
     }
 
-    private void check(Payer payer, Growth growth, Priority priority, boolean joins) throws Refused {
+    private void check(Payer payer, Growth growth, Priority priority, boolean joins) throws RoomException {
         RoomPool pool = payer.pool();
         long bytes = ledger.usage(payer).bytes() + growth.bytes;
         boolean ofRoom = payer.name().equals(growth.room);

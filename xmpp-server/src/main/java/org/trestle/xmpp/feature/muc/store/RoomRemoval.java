@@ -10,13 +10,13 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.Happened;
-import org.trestle.xmpp.feature.muc.model.Muc;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.EventRow;
+import org.trestle.xmpp.feature.muc.model.MucElements;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Origin;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.Left;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.Went;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
@@ -35,19 +35,19 @@ public final class RoomRemoval {
 
     public static Element notice(@Nullable String reason, @Nullable BareJid instead) {
         Element.Builder notice =
-                Element.of("destroy", Muc.USER).attribute("jid", instead == null ? null : instead.toString());
+                Element.of("destroy", MucElements.USER).attribute("jid", instead == null ? null : instead.toString());
         if (reason != null) {
             notice.child("reason", reason);
         }
         return notice.build();
     }
 
-    /** Returns the history and the {@link RoomBook#TABLE_PREFIX} of a room. */
+    /** Returns the history and the {@link RoomStore#TABLE_PREFIX} of a room. */
     public static List<Row> dependentRows(Tables tables, String room) {
-        List<Row> rows = new ArrayList<>(tables.rows(RoomBook.EVENTS, room + "/"));
-        rows.removeIf(row -> RoomBook.isPassing(row.key()));
+        List<Row> rows = new ArrayList<>(tables.rows(RoomStore.EVENTS, room + "/"));
+        rows.removeIf(row -> RoomStore.isTransient(row.key()));
         for (String table : tables.names()) {
-            if (table.startsWith(RoomBook.TABLE_PREFIX)) {
+            if (table.startsWith(RoomStore.TABLE_PREFIX)) {
                 rows.addAll(rows(tables, table, room));
             }
         }
@@ -82,20 +82,23 @@ public final class RoomRemoval {
         int bytes = 0;
         for (Iterator<Occupant> all = occupants.iterator(); all.hasNext() && bytes < MAX_OCCUPANT_BATCH_BYTES; ) {
             Occupant occupant = all.next().with(new byte[0]);
-            String key = room + "/" + occupant.place();
-            Went went = new Went(occupant, true, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], notice);
-            change.delete(RoomBook.OCCUPANTS, key, occupant.version());
+            String key = room + "/" + occupant.keySuffix();
+            Left went = new Left(occupant, true, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], notice);
+            change.delete(RoomStore.OCCUPANTS, key, occupant.version());
             events.add(went);
             bytes += OPERATION_OVERHEAD_BYTES
                     + utf8Bytes(key)
-                    + new Happened(List.of(went), Origin.NONE).encode().length;
+                    + new EventRow(List.of(went), EventOrigin.NONE).encode().length;
         }
-        change.put(RoomBook.EVENTS, room + "/" + RoomBook.PASSING, new Happened(events, Origin.NONE).encode());
+        change.put(
+                RoomStore.EVENTS,
+                room + "/" + RoomStore.TRANSIENT_SUFFIX,
+                new EventRow(events, EventOrigin.NONE).encode());
     }
 
     public static List<Occupant> occupants(Tables tables, String room) {
         String prefix = room + "/";
-        return tables.rows(RoomBook.OCCUPANTS, prefix).stream()
+        return tables.rows(RoomStore.OCCUPANTS, prefix).stream()
                 .map(row -> Occupant.decode(row.key().substring(prefix.length()), row))
                 .toList();
     }
@@ -107,11 +110,11 @@ public final class RoomRemoval {
     public static @Nullable Change remains(Tables tables, String room, String notice) {
         List<Occupant> occupants = occupants(tables, room);
         List<Row> rows = dependentRows(tables, room);
-        Row events = tables.get(RoomBook.EVENTS, room + "/" + RoomBook.PASSING);
+        Row events = tables.get(RoomStore.EVENTS, room + "/" + RoomStore.TRANSIENT_SUFFIX);
         if (occupants.isEmpty() && rows.isEmpty() && events == null) {
             return null;
         }
-        Change.Builder change = Change.of().delete(RoomBook.ROOMS, room, Change.ABSENT);
+        Change.Builder change = Change.of().delete(RoomStore.ROOMS, room, Change.ABSENT);
         deleteRows(change, rows);
         if (!occupants.isEmpty()) {
             evict(change, room, occupants, notice);

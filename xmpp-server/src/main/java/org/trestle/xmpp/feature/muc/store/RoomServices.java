@@ -22,7 +22,7 @@ public final class RoomServices {
     /** The replicated table that maps a domain to whether it hosts rooms. */
     public static final String TABLE = "room-services";
 
-    private static final String USUAL = "conference.";
+    private static final String DEFAULT_PREFIX = "conference.";
 
     private final Tables tables;
     private final LocalDomains domains;
@@ -34,30 +34,30 @@ public final class RoomServices {
     }
 
     /**
-     * Starts to follow the tables. {@code gone} is called, on the thread that applies the log, for each domain that
+     * Starts to follow the tables. {@code onDisabled} is called, on the thread that applies the log, for each domain that
      * stops hosting rooms.
      */
-    public Subscription follow(Consumer<String> gone) {
-        Subscription own = tables.watch(TABLE, (before, after) -> refresh(gone));
-        Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(gone));
-        refresh(gone);
+    public Subscription follow(Consumer<String> onDisabled) {
+        Subscription own = tables.watch(TABLE, (before, after) -> refresh(onDisabled));
+        Subscription ofServer = tables.watch(LocalDomains.TABLE, (before, after) -> refresh(onDisabled));
+        refresh(onDisabled);
         return () -> {
             own.close();
             ofServer.close();
         };
     }
 
-    private void refresh(Consumer<String> gone) {
+    private void refresh(Consumer<String> onDisabled) {
         Set<String> before = known;
         Set<String> now = Set.copyOf(all(tables, domains.all()));
         known = now;
-        before.stream().filter(each -> !now.contains(each)).forEach(gone);
+        before.stream().filter(each -> !now.contains(each)).forEach(onDisabled);
     }
 
     /** Returns the room domains in sorted order. {@code domains} are the local domains. */
     public static Set<String> all(Tables tables, Iterable<String> domains) {
         Set<String> all = new TreeSet<>();
-        domains.forEach(each -> all.add(USUAL + each));
+        domains.forEach(each -> all.add(DEFAULT_PREFIX + each));
         for (Row row : tables.rows(TABLE)) {
             if (isOn(row)) {
                 all.add(row.key());
@@ -73,14 +73,14 @@ public final class RoomServices {
      *
      * @param people the number of occupants; a user counts once for each room
      */
-    public record Use(String domain, int rooms, int people) {}
+    public record Usage(String domain, int rooms, int people) {}
 
     /** Returns the usage of each service, sorted by domain. */
-    public static List<Use> uses(Tables tables, Iterable<String> domains) {
-        Map<String, Integer> rooms = count(tables.rows(RoomBook.ROOMS));
-        Map<String, Integer> people = count(tables.rows(RoomBook.OCCUPANTS));
+    public static List<Usage> usage(Tables tables, Iterable<String> domains) {
+        Map<String, Integer> rooms = count(tables.rows(RoomStore.ROOMS));
+        Map<String, Integer> people = count(tables.rows(RoomStore.OCCUPANTS));
         return all(tables, domains).stream()
-                .map(domain -> new Use(domain, rooms.getOrDefault(domain, 0), people.getOrDefault(domain, 0)))
+                .map(domain -> new Usage(domain, rooms.getOrDefault(domain, 0), people.getOrDefault(domain, 0)))
                 .toList();
     }
 

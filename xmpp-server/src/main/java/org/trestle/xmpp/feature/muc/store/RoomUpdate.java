@@ -15,9 +15,9 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
-import org.trestle.xmpp.feature.muc.model.Happened;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.EventRow;
 import org.trestle.xmpp.feature.muc.model.Occupant;
-import org.trestle.xmpp.feature.muc.model.Origin;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomConfig;
@@ -76,23 +76,23 @@ public final class RoomUpdate {
                 was.listed(),
                 was.membersOnly(),
                 was.moderated(),
-                was.open(),
-                was.invites(),
-                was.subjects(),
+                was.nonAnonymous(),
+                was.allowInvites(),
+                was.allowSubjectChange(),
                 was.password(),
-                was.most(),
-                was.history()));
+                was.maxOccupants(),
+                was.historyLength()));
     }
 
     private CompletionStage<Void> step() {
-        Row row = tables.get(RoomBook.ROOMS, address);
+        Row row = tables.get(RoomStore.ROOMS, address);
         if (row == null) {
             return CompletableFuture.completedFuture(null);
         }
         Room current = Room.decode(row);
         Room before = original == null ? current : original;
         Room after = original == null ? edit.apply(current) : current;
-        List<Row> occupants = tables.rows(RoomBook.OCCUPANTS, address + "/");
+        List<Row> occupants = tables.rows(RoomStore.OCCUPANTS, address + "/");
         Change.Builder change = Change.of();
         List<RoomEvent> events = new ArrayList<>();
         byte[] encoded = after.encode();
@@ -100,9 +100,9 @@ public final class RoomUpdate {
         if (occupants.isEmpty()
                 && current.config().persistent()
                 && !after.config().persistent()) {
-            change.delete(RoomBook.ROOMS, address, row.version());
+            change.delete(RoomStore.ROOMS, address, row.version());
         } else if (edited) {
-            change.put(RoomBook.ROOMS, address, encoded, row.version());
+            change.put(RoomStore.ROOMS, address, encoded, row.version());
         }
         List<String> sessions = updateOccupants(change, events, occupants, before, after, edited ? encoded.length : 0);
         if (!edited && sessions.isEmpty()) {
@@ -110,7 +110,10 @@ public final class RoomUpdate {
         }
         if (!occupants.isEmpty()) {
             announceConfiguration(events, current, after);
-            change.put(RoomBook.EVENTS, address + "/" + RoomBook.PASSING, new Happened(events, Origin.NONE).encode());
+            change.put(
+                    RoomStore.EVENTS,
+                    address + "/" + RoomStore.TRANSIENT_SUFFIX,
+                    new EventRow(events, EventOrigin.NONE).encode());
         }
         return tables.commit(change.build())
                 .thenComposeAsync(
@@ -148,13 +151,13 @@ public final class RoomUpdate {
             if (removed) {
                 change.delete(row.table(), row.key(), row.version());
                 List<Integer> codes = List.of(affiliation == Affiliation.OUTCAST ? 301 : 321);
-                events.add(new RoomEvent.Went(
-                        occupant.with(EMPTY), !occupant.first(), affiliation, codes, Reason.NONE, "", EMPTY, ""));
+                events.add(new RoomEvent.Left(
+                        occupant.with(EMPTY), !occupant.primary(), affiliation, codes, Reason.NONE, "", EMPTY, ""));
             } else {
-                Role role = affiliation.entersAs(after.config().moderated());
+                Role role = affiliation.defaultRole(after.config().moderated());
                 change.put(row.table(), row.key(), occupant.with(role).encode(), row.version());
-                if (occupant.first()) {
-                    events.add(new RoomEvent.Changed(occupant.nick(), List.of(), Reason.NONE));
+                if (occupant.primary()) {
+                    events.add(new RoomEvent.PresenceChanged(occupant.nick(), List.of(), Reason.NONE));
                 }
             }
         }
@@ -170,8 +173,8 @@ public final class RoomUpdate {
 
     /** XEP-0045 10.2.1. */
     private static void announceConfiguration(List<RoomEvent> events, Room before, Room after) {
-        if (before.config().open() != after.config().open()) {
-            events.add(new RoomEvent.Reconfigured(List.of(104, after.config().open() ? 172 : 173)));
+        if (before.config().nonAnonymous() != after.config().nonAnonymous()) {
+            events.add(new RoomEvent.Reconfigured(List.of(104, after.config().nonAnonymous() ? 172 : 173)));
         } else if (!before.config().equals(after.config()) || !before.privacy().equals(after.privacy())) {
             events.add(new RoomEvent.Reconfigured(List.of(104)));
         }

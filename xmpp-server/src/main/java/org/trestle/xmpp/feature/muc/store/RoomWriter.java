@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.xmpp.feature.muc.model.Happened;
-import org.trestle.xmpp.feature.muc.model.Origin;
-import org.trestle.xmpp.feature.muc.model.Refused;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.EventRow;
+import org.trestle.xmpp.feature.muc.model.RoomException;
 
 /**
  * Commits changes of rooms. Events reach the nodes as a row, which is of no use once it has been applied. The writer
@@ -18,7 +18,7 @@ import org.trestle.xmpp.feature.muc.model.Refused;
  * it. Events thus occupy no memory, and occupants can talk and leave when the budget is full. Thread-safe.
  */
 public final class RoomWriter {
-    public static final byte[] NO_EVENTS = new Happened(List.of(), Origin.NONE).encode();
+    public static final byte[] NO_EVENTS = new EventRow(List.of(), EventOrigin.NONE).encode();
 
     private final Tables tables;
     private final RoomQuota quota;
@@ -38,7 +38,7 @@ public final class RoomWriter {
             Priority priority,
             @Nullable String session,
             Function<Change, CompletionStage<Tables.Outcome>> commit)
-            throws Refused {
+            throws RoomException {
         Runnable release = quota.reserve(change, priority, session);
         try {
             // A dependent stage would wrap the failure, which callers inspect.
@@ -66,14 +66,14 @@ public final class RoomWriter {
     /** Submits the commands that must follow a change which the caller has just submitted, and returns {@code outcome}. */
     public CompletionStage<Tables.Outcome> committed(Change change, CompletionStage<Tables.Outcome> outcome) {
         for (Change.Op op : change.ops()) {
-            if (!op.delete() && op.table().equals(RoomBook.EVENTS) && RoomBook.isPassing(op.key())) {
+            if (!op.delete() && op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key())) {
                 // If one of these commands is lost, the next pass of RoomCleanup does the same.
-                if (deletesRoom(change, RoomBook.roomOf(op.key()))) {
+                if (deletesRoom(change, RoomStore.roomOf(op.key()))) {
                     tables.commit(Change.of()
-                            .delete(RoomBook.ROOMS, RoomBook.roomOf(op.key()), Change.ABSENT)
+                            .delete(RoomStore.ROOMS, RoomStore.roomOf(op.key()), Change.ABSENT)
                             .delete(op.table(), op.key())
                             .build());
-                } else if (op.value().length > RoomTariff.MAX_STORED_EVENT_BYTES) {
+                } else if (op.value().length > RoomCostModel.MAX_STORED_EVENT_BYTES) {
                     tables.commit(
                             Change.of().put(op.table(), op.key(), NO_EVENTS).build());
                 }
@@ -84,7 +84,7 @@ public final class RoomWriter {
 
     private static boolean deletesRoom(Change change, String room) {
         for (Change.Op op : change.ops()) {
-            if (op.delete() && op.table().equals(RoomBook.ROOMS) && op.key().equals(room)) {
+            if (op.delete() && op.table().equals(RoomStore.ROOMS) && op.key().equals(room)) {
                 return true;
             }
         }

@@ -26,7 +26,7 @@ public final class VCardFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        muc.rooms().extend(new VCards(context.site().cluster().tables()));
+        muc.rooms().extend(new RoomVCardHandler(context.services().cluster().tables()));
     }
 
     @Override

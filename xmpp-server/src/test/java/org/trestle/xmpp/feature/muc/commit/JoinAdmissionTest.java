@@ -52,7 +52,7 @@ final class JoinAdmissionTest {
     }
 
     @Test
-    void aCrowdQueuesAndThenIsRefusedWithoutDelayingOthers() {
+    void joinsOfALargeRoomQueueAndAreRefusedWithoutDelayingOthers() {
         List<Join> crowd = joins("crowd", 12, Priority.ACCOUNT);
         assertEquals(
                 List.of(2L, 8L, 2L),

@@ -1,0 +1,22 @@
+package org.trestle.cluster.api;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Remote procedure calls between nodes, for data that only one node has and that is therefore in no table. Thread-safe.
+ */
+public interface NodeRpc {
+
+    /**
+     * Sends a request to a node. Fails if the node is unreachable, does not respond within a few seconds, or runs a
+     * version that does not know the subject.
+     */
+    CompletionStage<byte[]> call(NodeId node, String subject, byte[] request);
+
+    /**
+     * Registers the handler for a subject. It is called on an event loop, also while this node has no quorum, and must
+     * not block.
+     */
+    void register(String subject, Function<byte[], CompletionStage<byte[]>> handler);
+}

@@ -1,0 +1,244 @@
+package org.trestle.cluster.bus;
+
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+
+/**
+ * The frames from one event loop to one node, within one epoch of each node. Each frame is retained until it is
+ * acknowledged, and retransmitted if it appears to be lost. Confined to that loop.
+ */
+final class OutgoingFrames {
+    /** Maximum unacknowledged bytes. Further frames are refused. */
+    static final long MAX_UNACKNOWLEDGED_BYTES = 16 << 20;
+
+    /**
+     * Acknowledgements arrive every {@link IncomingFrames#ACK_INTERVAL}. After this many checks without one, the receiver is
+     * probed.
+     */
+    private static final int MAX_CHECKS_WITHOUT_ACK = 4;
+
+    /**
+     * Acknowledged frames are retained at most this long, because earlier releases never report that they passed them
+     * on.
+     */
+    private static final long MAX_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private record Urgent(long number, Runnable acked) {}
+
+    /**
+     * A frame that was sent and may or may not have arrived.
+     *
+     * @param frame including its {@link FrameHeader}
+     * @param at when it was sent, in the timers' nanoseconds
+     * @param position the applied log index when it was sent
+     * @param acked whether the other node has acknowledged it
+     */
+    record Sent(NodeId node, ByteBuf frame, long at, long position, boolean acked) {
+
+        Sent(NodeId node, ByteBuf frame, long at, long position) {
+            this(node, frame, at, position, false);
+        }
+
+        Sent asAcked() {
+            return new Sent(node, frame, at, position, true);
+        }
+    }
+
+    private final NodeId node;
+    private final long sender;
+    private final long receiver;
+    private final Predicate<ByteBuf> link;
+    private final FrameBudget budget;
+    private final Deque<Sent> unacknowledged = new ArrayDeque<>();
+    /**
+     * Acknowledged frames, retained until the receiver has replicated them to its standby. That never happens while
+     * those two nodes are partitioned.
+     */
+    private final Deque<Sent> acked = new ArrayDeque<>();
+
+    private long ackedBytes;
+
+    private final Deque<Urgent> urgent = new ArrayDeque<>();
+
+    private long acknowledged;
+    private long bytes;
+    /** The number of unacknowledged frames that have been written to the link since it last failed. */
+    private int written;
+
+    private int checks;
+
+    /** {@code link} writes a frame and takes ownership of it. It returns false if there is no connection. */
+    OutgoingFrames(NodeId node, long sender, long receiver, FrameBudget budget, Predicate<ByteBuf> link) {
+        this.budget = budget;
+        this.node = node;
+        this.sender = sender;
+        this.receiver = receiver;
+        this.link = link;
+    }
+
+    NodeId node() {
+        return node;
+    }
+
+    long sender() {
+        return sender;
+    }
+
+    long receiver() {
+        return receiver;
+    }
+
+    boolean isEmpty() {
+        return unacknowledged.isEmpty();
+    }
+
+    /** Returns whether no frames are retained. */
+    boolean retainsNothing() {
+        return unacknowledged.isEmpty() && acked.isEmpty();
+    }
+
+    /** Returns the number of acknowledged frames. */
+    long acknowledged() {
+        return acknowledged;
+    }
+
+    /** Returns whether some frames have not been written to a link yet. */
+    boolean isWaiting() {
+        return written < unacknowledged.size();
+    }
+
+    /** Returns whether there is room for a frame of this size and priority. */
+    boolean fits(int length, Priority priority) {
+        return bytes + length <= priority.shareOf(MAX_UNACKNOWLEDGED_BYTES)
+                && budget.admits(length, bytes, unacknowledged.size(), priority);
+    }
+
+    /** Returns the sequence number of the next frame. */
+    long next() {
+        return acknowledged + unacknowledged.size() + 1;
+    }
+
+    /**
+     * Sends a frame. If there is no link, the frame is queued with {@code keep}; otherwise the call returns false and
+     * has no effect.
+     */
+    boolean send(Sent sent, boolean keep) {
+        boolean inTurn = written == unacknowledged.size();
+        boolean gone = inTurn && link.test(sent.frame().retainedDuplicate());
+        if (!gone && !keep) {
+            return false;
+        }
+        unacknowledged.add(sent);
+        budget.acquire(sent.frame());
+        bytes += sent.frame().readableBytes();
+        if (gone) {
+            written++;
+        }
+        return true;
+    }
+
+    /**
+     * Handles an acknowledgement of all frames up to {@code count}. {@code missing} means that the receiver discarded
+     * later frames because of a gap.
+     */
+    void acknowledge(long count, boolean missing) {
+        long fresh = count - acknowledged;
+        if (fresh < 0 || fresh > unacknowledged.size()) {
+            return; // a stale or invalid acknowledgement
+        }
+        for (long i = 0; i < fresh; i++) {
+            Sent sent = unacknowledged.remove();
+            int length = sent.frame().readableBytes();
+            bytes -= length;
+            ackedBytes += length;
+            acked.add(sent);
+        }
+        acknowledged = count;
+        while (!acked.isEmpty() && budget.isScarce()) {
+            forgetOldest();
+        }
+        written = (int) Math.max(0, written - fresh);
+        if (fresh > 0) {
+            checks = 0;
+        }
+        if (missing) {
+            retransmit();
+        }
+        while (!urgent.isEmpty() && urgent.element().number <= acknowledged) {
+            urgent.remove().acked.run();
+        }
+    }
+
+    /** Runs {@code task} when the frame that was sent last is acknowledged. */
+    void onLastAcknowledged(Runnable task) {
+        urgent.add(new Urgent(next() - 1, task));
+    }
+
+    /** Releases the frames up to {@code count}, which now survive the loss of the receiver. */
+    void passed(long count) {
+        while (!acked.isEmpty() && acknowledged - acked.size() < count) {
+            forgetOldest();
+        }
+    }
+
+    private void retransmit() {
+        written = 0;
+        for (Sent sent : unacknowledged) {
+            if (!link.test(sent.frame().retainedDuplicate())) {
+                return;
+            }
+            written++;
+        }
+    }
+
+    /** Called periodically while frames are retained. {@code open} is true if the link is writable. */
+    void check(boolean open, long now) {
+        while (!acked.isEmpty()
+                && (ackedBytes > MAX_UNACKNOWLEDGED_BYTES
+                        || budget.isScarce()
+                        || now - acked.element().at > MAX_RETENTION_NANOS)) {
+            forgetOldest();
+        }
+        if (!open || unacknowledged.isEmpty()) {
+            return;
+        }
+        if (written < unacknowledged.size()) {
+            retransmit(); // the link failed, so it is unknown which frames arrived
+        } else if (++checks >= MAX_CHECKS_WITHOUT_ACK) {
+            // The link may have been replaced between two frames. Resend the last frame as a probe: the receiver either
+            // acknowledges it or reports a gap.
+            checks = 0;
+            if (!link.test(unacknowledged.getLast().frame().retainedDuplicate())) {
+                written = 0;
+            }
+        }
+    }
+
+    private void forgetOldest() {
+        ByteBuf frame = acked.remove().frame;
+        ackedBytes -= frame.readableBytes();
+        budget.release(frame);
+        frame.release();
+    }
+
+    /** Removes all frames, in order. They stay charged to the budget until the caller releases them. */
+    List<Sent> drain() {
+        List<Sent> all = new ArrayList<>(unacknowledged.size());
+
+        acked.forEach(sent -> all.add(sent.asAcked()));
+        all.addAll(unacknowledged);
+        ackedBytes = 0;
+        acked.clear();
+        unacknowledged.clear();
+        bytes = 0;
+        written = 0;
+        return all;
+    }
+}

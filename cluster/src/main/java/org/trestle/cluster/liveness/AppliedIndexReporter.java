@@ -1,0 +1,119 @@
+package org.trestle.cluster.liveness;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * Reports this node's applied index to the members that wait for it. Reports are sent on demand, because each wakes two
+ * nodes and no member waits for entries such as room messages. Members of releases that never ask receive every update.
+ */
+final class AppliedIndexReporter {
+    private static final String APPLIED = "applied";
+    private static final String WANTED = "wanted";
+    /** The requested index of a member that has never asked. */
+    private static final long EVERYTHING = Long.MAX_VALUE;
+
+    private final PeerTransport transport;
+    private final MemberView members;
+    private final MemberPinger pings;
+    private final LongSupplier applied;
+    private final Map<NodeId, Interest> interests = new HashMap<>();
+    private volatile boolean hasPendingReports = true;
+
+    /**
+     * A member's request within one of its epochs.
+     *
+     * @param wanted the highest index that it has asked for, or {@link #EVERYTHING}
+     * @param reported the last applied index reported to it
+     */
+    private record Interest(long epoch, long wanted, long reported) {}
+
+    /**
+     * @param loop a serial executor
+     * @param learned runs when a member has reported its applied index
+     */
+    AppliedIndexReporter(
+            PeerTransport transport,
+            MemberView members,
+            MemberPinger pings,
+            LongSupplier applied,
+            Executor loop,
+            Runnable learned) {
+        this.transport = transport;
+        this.members = members;
+        this.pings = pings;
+        this.applied = applied;
+        transport.onMessage(APPLIED, (from, body) -> {
+            if (body.readableBytes() >= Long.BYTES) {
+                pings.learn(from, body.readLong());
+                learned.run();
+            }
+        });
+        transport.onMessage(WANTED, (from, body) -> {
+            if (body.readableBytes() >= Long.BYTES) {
+                long index = body.readLong();
+                loop.execute(() -> wanted(from, index));
+            }
+        });
+    }
+
+    /** Requests a report from each member that is not known to have applied the entry at {@code index}. Thread-safe. */
+    void requestReports(long index) {
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self()) && pings.applied(member) < index) {
+                transport.send(member, WANTED, body(index));
+            }
+        }
+    }
+
+    private void wanted(NodeId from, long index) {
+        hasPendingReports = true; // must be set before the applied index is read
+        Interest known = interest(from);
+        long now = applied.getAsLong();
+        long before = known == null || known.wanted() == EVERYTHING ? index : known.wanted();
+        interests.put(from, new Interest(members.epoch(from), Math.max(before, index), now));
+        if (now >= index) {
+            transport.send(
+                    from, APPLIED, body(now)); // even if already reported, because that message may have been lost
+        }
+    }
+
+    private @Nullable Interest interest(NodeId member) {
+        Interest known = interests.get(member);
+        return known != null && known.epoch() == members.epoch(member) ? known : null;
+    }
+
+    /** Returns whether any member needs a report of the next applied entry. Thread-safe. */
+    boolean hasPendingReports() {
+        return hasPendingReports;
+    }
+
+    /** Reports the applied index to the members that need it. Runs on the loop. */
+    void report() {
+        long now = applied.getAsLong();
+        boolean more = false;
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self())) {
+                Interest known = interest(member);
+                long wanted = known == null ? EVERYTHING : known.wanted();
+                if (known == null || known.reported() < Math.min(wanted, now)) {
+                    transport.send(member, APPLIED, body(now));
+                    interests.put(member, new Interest(members.epoch(member), wanted, now));
+                }
+                more |= now < wanted;
+            }
+        }
+        hasPendingReports = more;
+    }
+
+    private static ByteBuf body(long index) {
+        return Unpooled.buffer(Long.BYTES).writeLong(index);
+    }
+}

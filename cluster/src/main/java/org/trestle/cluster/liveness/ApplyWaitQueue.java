@@ -1,0 +1,114 @@
+package org.trestle.cluster.liveness;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * The callers that wait until every reachable member has applied an entry. Each wait is bounded, so that a member that
+ * has just died cannot block a login.
+ */
+final class ApplyWaitQueue {
+    /** Tests whether all required members have applied an entry. */
+    interface AppliedCheck {
+        boolean isApplied(long index, @Nullable NodeId owner);
+    }
+
+    private final Timers timers;
+    private final Duration checkInterval;
+    private final AppliedCheck everywhere;
+    private final LongConsumer ask;
+    private final Executor notifier;
+    private final AtomicBoolean checking = new AtomicBoolean();
+    private final ConcurrentLinkedQueue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicLong highest = new AtomicLong();
+    private final AtomicBoolean watching = new AtomicBoolean();
+
+    private record Waiter(long index, @Nullable NodeId owner, long deadline, CompletableFuture<Void> done) {}
+
+    /**
+     * @param checkInterval the interval at which waiters are checked if no reports arrive
+     * @param ask asks the other members to report when they have applied an entry
+     * @param notifier scans the queue and completes the waiters, which is client work
+     */
+    ApplyWaitQueue(
+            Timers timers, Duration checkInterval, AppliedCheck everywhere, LongConsumer ask, Executor notifier) {
+        this.timers = timers;
+        this.checkInterval = checkInterval;
+        this.everywhere = everywhere;
+        this.ask = ask;
+        this.notifier = notifier;
+    }
+
+    /**
+     * @param owner a node that must have applied the entry or be lost, even if it is unreachable; may be null
+     * @param timeout the maximum wait
+     */
+    CompletionStage<Void> await(long index, @Nullable NodeId owner, Duration timeout) {
+        if (everywhere.isApplied(index, owner)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        waiters.add(new Waiter(index, owner, timers.nanos() + timeout.toNanos(), done));
+        if (highest.getAndAccumulate(index, Math::max) < index && asking.compareAndSet(false, true)) {
+            // One request covers all waiters of a batch.
+            notifier.execute(() -> {
+                asking.set(false);
+                ask.accept(highest.get());
+            });
+        }
+        check(); // a report may have arrived between the first check and adding the waiter
+        watchDeadlines();
+        return done;
+    }
+
+    boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
+    /** Called when a member has applied more entries or has become unreachable. */
+    void check() {
+        if (!waiters.isEmpty() && checking.compareAndSet(false, true)) {
+            notifier.execute(this::completeReady);
+        }
+    }
+
+    private void completeReady() {
+        checking.set(false);
+        long now = timers.nanos();
+        List<Waiter> ready = new ArrayList<>();
+        for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
+            Waiter waiter = each.next();
+            if (now - waiter.deadline() >= 0 || everywhere.isApplied(waiter.index(), waiter.owner())) {
+                each.remove();
+                ready.add(waiter);
+            }
+        }
+        ready.forEach(waiter -> waiter.done().complete(null));
+    }
+
+    private void watchDeadlines() {
+        if (!waiters.isEmpty() && watching.compareAndSet(false, true)) {
+            timers.after(checkInterval, () -> {
+                watching.set(false);
+                check();
+                if (!waiters.isEmpty()) {
+                    ask.accept(highest.get());
+                }
+                watchDeadlines();
+            });
+        }
+    }
+}

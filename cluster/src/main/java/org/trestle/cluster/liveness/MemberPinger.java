@@ -1,0 +1,217 @@
+package org.trestle.cluster.liveness;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerException;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * Pings the other members periodically. For each one it records the last response, whether its process has exited or
+ * shut down gracefully, and its applied index.
+ */
+final class MemberPinger {
+    static final String SUBJECT = "ping";
+    static final String LEAVE = "leave";
+
+    /**
+     * Every this many rounds, all members are pinged, because their reports of the applied index may have been lost.
+     */
+    private static final int PING_ALL_EVERY = 8;
+
+    private final PeerTransport transport;
+    private final MemberView members;
+    private final Timers timers;
+    private final Duration timeout;
+    private final LongSupplier applied;
+    private final Runnable onChange;
+    private final Runnable answered;
+    private final Map<NodeId, Seen> seen = new ConcurrentHashMap<>();
+    private int rounds;
+
+    /**
+     * An immutable record of what is known about one member.
+     *
+     * @param gone when its process was found to have exited, or 0
+     * @param left the epoch whose end the member itself has announced
+     */
+    private record Seen(long answered, long gone, long left, long applied, boolean asking) {
+        static final Seen NOTHING = new Seen(0, 0, 0, 0, false);
+
+        Seen asked() {
+            return new Seen(answered, gone, left, applied, true);
+        }
+
+        Seen heard(long now, long index) {
+            return new Seen(now, 0, left, Math.max(applied, index), false);
+        }
+
+        Seen silent() {
+            return new Seen(answered, gone, left, applied, false);
+        }
+
+        Seen gone(long now) {
+            return new Seen(answered, now, left, applied, asking);
+        }
+
+        Seen left(long epoch) {
+            return new Seen(answered, gone, epoch, applied, asking);
+        }
+
+        Seen withApplied(long index) {
+            return new Seen(answered, 0, left, Math.max(applied, index), asking);
+        }
+    }
+
+    /**
+     * @param every the interval of {@link #round} while clients are connected
+     * @param onChange runs when a member announces its shutdown or does not respond
+     * @param answered runs when a member responds
+     */
+    MemberPinger(
+            PeerTransport transport,
+            MemberView members,
+            Timers timers,
+            Duration every,
+            LongSupplier applied,
+            Runnable onChange,
+            Runnable answered) {
+        this.transport = transport;
+        this.members = members;
+        this.timers = timers;
+        this.timeout = every.multipliedBy(4);
+        this.applied = applied;
+        this.onChange = onChange;
+        this.answered = answered;
+        transport.handle(SUBJECT, (from, body) -> {
+            if (body.length == Long.BYTES) {
+                learn(from, ByteBuffer.wrap(body).getLong());
+            }
+            return CompletableFuture.completedFuture(position());
+        });
+        transport.handle(LEAVE, (from, body) -> {
+            if (body.length == Long.BYTES) {
+                long epoch = ByteBuffer.wrap(body).getLong();
+                seen.merge(from, Seen.NOTHING.left(epoch), (old, fresh) -> old.left(epoch));
+                onChange.run();
+            }
+            return CompletableFuture.completedFuture(new byte[0]);
+        });
+    }
+
+    /**
+     * Pings every member that has no ping in flight and has not been heard from since the last round.
+     *
+     * @param pause the time until the next round
+     */
+    void round(Duration pause) {
+        seen.keySet().retainAll(members.members());
+        boolean all = rounds++ % PING_ALL_EVERY == 0;
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self()) && (all || !isFresh(member, pause))) {
+                ping(member);
+            }
+        }
+    }
+
+    /** A member that exchanged a ping with this node in one round is skipped in the next. */
+    private boolean isFresh(NodeId member, Duration pause) {
+        long heard = transport.lastHeard(member);
+        return heard != 0 && timers.nanos() - heard < pause.toNanos() * 3 / 2;
+    }
+
+    private void ping(NodeId member) {
+        Seen before = seen.getOrDefault(member, Seen.NOTHING);
+        if (before.asking()) {
+            return;
+        }
+        seen.put(member, before.asked());
+        transport.request(member, SUBJECT, position(), timeout).whenComplete((answer, failure) -> {
+            if (failure == null) {
+                long index =
+                        answer.length == Long.BYTES ? ByteBuffer.wrap(answer).getLong() : 0;
+                seen.merge(
+                        member,
+                        Seen.NOTHING.heard(timers.nanos(), index),
+                        (old, fresh) -> old.heard(fresh.answered(), index));
+                answered.run();
+            } else {
+                seen.computeIfPresent(member, (id, old) -> old.silent());
+                if (isRefused(failure)) {
+                    refused(member);
+                }
+                onChange.run();
+            }
+        });
+    }
+
+    private static boolean isRefused(Throwable failure) {
+        Throwable cause =
+                failure.getCause() != null && !(failure instanceof PeerException) ? failure.getCause() : failure;
+        return cause instanceof PeerException peer && peer.kind() == PeerException.Kind.REFUSED;
+    }
+
+    /**
+     * Handles a refused connection. That alone proves nothing, because a firewall can reject connections to a node that
+     * still serves. The member counts as gone only if its connections also ended in a way that indicates process exit.
+     */
+    void refused(NodeId member) {
+        if (transport.hasExited(member)) {
+            seen.computeIfPresent(member, (id, old) -> old.gone(timers.nanos()));
+        }
+    }
+
+    /**
+     * Announces that this node has stopped serving in that epoch, so that the others need not wait for its lease to
+     * expire.
+     */
+    void leave(long epoch) {
+        byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(epoch).array();
+        for (NodeId member : members.members()) {
+            if (!member.equals(transport.self())) {
+                transport.request(member, LEAVE, body, timeout);
+            }
+        }
+    }
+
+    /** Records the applied index that a member has reported. */
+    void learn(NodeId member, long index) {
+        seen.merge(member, Seen.NOTHING.withApplied(index), (old, fresh) -> old.withApplied(index));
+    }
+
+    private byte[] position() {
+        return ByteBuffer.allocate(Long.BYTES).putLong(applied.getAsLong()).array();
+    }
+
+    /** Returns the time of the last contact, or 0 if there was none. */
+    long lastHeard(NodeId member) {
+        return Math.max(
+                transport.lastHeard(member),
+                seen.getOrDefault(member, Seen.NOTHING).answered());
+    }
+
+    /** Returns whether the member's process has exited or shut down, as opposed to being slow or behind a firewall. */
+    boolean gone(NodeId member) {
+        return lastGone(member) != 0 || hasLeft(member, members.epoch(member));
+    }
+
+    /** Returns when the member's process was last found to have exited, or 0 if it is presumed alive. */
+    long lastGone(NodeId member) {
+        long gone = seen.getOrDefault(member, Seen.NOTHING).gone();
+        return gone > transport.lastHeard(member) ? gone : 0;
+    }
+
+    /** Returns whether the member itself has announced the end of this epoch. */
+    boolean hasLeft(NodeId member, long epoch) {
+        return epoch != 0 && seen.getOrDefault(member, Seen.NOTHING).left() == epoch;
+    }
+
+    long applied(NodeId member) {
+        return seen.getOrDefault(member, Seen.NOTHING).applied();
+    }
+}

@@ -1,0 +1,158 @@
+package org.trestle.cluster.membership;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+
+/** The messages with which a joining node requests admission from a member. */
+public final class AdmissionProtocol {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** The RPC subject of the admission request. */
+    public static final String SUBJECT = "join.hello";
+
+    /**
+     * A request for admission.
+     *
+     * @param invitation the ID of the invitation, whose possession {@link SignedRequest} proves
+     * @param request the certificate request (PKCS #10, PEM) for {@code id}
+     * @param force read only by members running the first release, which require it to admit a second or fourth voter
+     */
+    public record Request(
+            String invitation,
+            NodeId id,
+            String name,
+            NodeAddress cluster,
+            NodeAddress client,
+            byte[] request,
+            boolean force) {
+
+        public byte[] encode() {
+            return FORMAT.write(out -> {
+                out.writeUTF(invitation);
+                out.writeUTF(id.value());
+                out.writeUTF(name);
+                out.writeUTF(cluster.toString());
+                out.writeUTF(client.toString());
+                ByteFormat.bytes(out, request);
+                out.writeBoolean(force);
+            });
+        }
+
+        public static Request decode(byte[] bytes) {
+            return FORMAT.read(
+                    bytes,
+                    in -> new Request(
+                            in.readUTF(),
+                            new NodeId(in.readUTF()),
+                            in.readUTF(),
+                            NodeAddress.parse(in.readUTF(), 1),
+                            NodeAddress.parse(in.readUTF(), 1),
+                            ByteFormat.bytes(in),
+                            in.readBoolean()));
+        }
+
+        @Override
+        public String toString() {
+            return "Request[invitation=" + invitation + ", id=" + id + ", name=" + name + ", cluster=" + cluster + "]";
+        }
+    }
+
+    /**
+     * A request together with proof that its sender holds the invitation token.
+     *
+     * @param proof computed from the token, the request and the channel binding
+     * @param body the encoded request
+     */
+    public record SignedRequest(byte[] proof, byte[] body) {
+        public byte[] encode() {
+            return FORMAT.write(out -> {
+                ByteFormat.bytes(out, proof);
+                ByteFormat.bytes(out, body);
+            });
+        }
+
+        public static SignedRequest decode(byte[] bytes) {
+            return FORMAT.read(bytes, in -> new SignedRequest(ByteFormat.bytes(in), ByteFormat.bytes(in)));
+        }
+
+        @Override
+        public String toString() {
+            return "Proven[" + body.length + " bytes]";
+        }
+    }
+
+    /** A member as it is described to the joining node. */
+    public record Member(NodeId id, String name, NodeAddress cluster, NodeAddress client) {}
+
+    /** The outcome. */
+    public enum Verdict {
+        ADMITTED,
+        /** The request cannot be granted now, but a retry may succeed. */
+        LATER,
+        REFUSED
+    }
+
+    /**
+     * The response to an admission request.
+     *
+     * @param reason the reason, unless the node was admitted
+     * @param certificate the node's certificate (PEM) if it was admitted
+     * @param ca the certificate of the cluster's CA (PEM) if the node was admitted
+     * @param members the members to contact if the node was admitted
+     */
+    public record Response(Verdict verdict, String reason, byte[] certificate, byte[] ca, List<Member> members) {
+        private static final int MAX_MEMBERS = 1000;
+
+        public Response {
+            members = List.copyOf(members);
+        }
+
+        /** Creates a refusal with a message. */
+        public static Response refusal(Verdict verdict, String reason) {
+            return new Response(verdict, reason, new byte[0], new byte[0], List.of());
+        }
+
+        public byte[] encode() {
+            return FORMAT.write(out -> {
+                out.writeUTF(verdict.name());
+                ByteFormat.bytes(out, reason.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+                ByteFormat.bytes(out, certificate);
+                ByteFormat.bytes(out, ca);
+                out.writeInt(members.size());
+                for (Member member : members) {
+                    out.writeUTF(member.id().value());
+                    out.writeUTF(member.name());
+                    out.writeUTF(member.cluster().toString());
+                    out.writeUTF(member.client().toString());
+                }
+            });
+        }
+
+        public static Response decode(byte[] bytes) {
+            return FORMAT.read(bytes, in -> {
+                Verdict verdict = Verdict.valueOf(in.readUTF());
+                String reason = new String(ByteFormat.bytes(in), java.nio.charset.StandardCharsets.UTF_8);
+                byte[] certificate = ByteFormat.bytes(in);
+                byte[] ca = ByteFormat.bytes(in);
+                int count = in.readInt();
+                if (count < 0 || count > MAX_MEMBERS) {
+                    throw new IllegalArgumentException(count + " members");
+                }
+                List<Member> members = new ArrayList<>();
+                for (int i = 0; i < count; i++) {
+                    members.add(new Member(
+                            new NodeId(in.readUTF()),
+                            in.readUTF(),
+                            NodeAddress.parse(in.readUTF(), 1),
+                            NodeAddress.parse(in.readUTF(), 1)));
+                }
+                return new Response(verdict, reason, certificate, ca, members);
+            });
+        }
+    }
+
+    private AdmissionProtocol() {}
+}

@@ -1,0 +1,52 @@
+package org.trestle.cluster.membership;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeAddress;
+
+/**
+ * The result of asking the other initial nodes whether a cluster already exists. A new node may bootstrap a cluster
+ * only if all of them have confirmed that they are new too. A node that does not answer may hold the data of a cluster
+ * to which this node belonged before it lost its disk.
+ *
+ * @param member a node that is already in a cluster; null if none reported that
+ * @param unreachable the error for each node that did not answer
+ */
+record BootstrapDiscovery(@Nullable NodeAddress member, List<String> unreachable) {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    static byte[] answer(boolean clustered) {
+        return FORMAT.write(out -> out.writeBoolean(clustered));
+    }
+
+    /** Queries all other nodes concurrently. */
+    static CompletionStage<BootstrapDiscovery> discover(
+            List<NodeAddress> others, JoinCredential credential, NonMemberClient client) {
+        CompletionStage<BootstrapDiscovery> all =
+                CompletableFuture.completedFuture(new BootstrapDiscovery(null, List.of()));
+        for (NodeAddress other : others) {
+            CompletionStage<BootstrapDiscovery> one = credential
+                    .ask(client, other, MembershipRequestHandler.CLUSTERED, new byte[0])
+                    .handle((answer, failure) -> {
+                        if (failure != null) {
+                            return new BootstrapDiscovery(null, List.of(Failures.describe(Failures.cause(failure))));
+                        }
+                        boolean clustered = FORMAT.read(answer, in -> in.readBoolean());
+                        return new BootstrapDiscovery(clustered ? other : null, List.of());
+                    });
+            all = all.thenCombine(one, BootstrapDiscovery::and);
+        }
+        return all;
+    }
+
+    private BootstrapDiscovery and(BootstrapDiscovery other) {
+        List<String> both = new ArrayList<>(unreachable);
+        both.addAll(other.unreachable);
+        return new BootstrapDiscovery(member == null ? other.member : member, both);
+    }
+}

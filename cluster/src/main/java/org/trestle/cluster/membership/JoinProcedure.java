@@ -1,0 +1,304 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.pki.ClusterCa;
+import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.pki.NodeKey;
+import org.trestle.cluster.transport.PeerException;
+
+/**
+ * The joining node's side of a join. If the node crashes before the journal records {@value #SWAPPED}, it restarts in
+ * its previous state. After that point the cluster may count it as a member, so it continues until it is a member or
+ * the cluster has confirmed that it is not.
+ */
+final class JoinProcedure {
+    static final String BEGUN = "begun";
+    static final String PREPARED = "prepared";
+    static final String SWAPPED = "swapped";
+
+    private static final String AUTHORITY = "authority";
+    private static final String MEMBER = "member";
+    private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+    private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(10);
+
+    /** The timeout for retrying a rejected connection. A member limits connections from non-members per minute. */
+    private static final Duration RATE_LIMIT_TIMEOUT = Duration.ofSeconds(75);
+
+    private static final Duration RATE_LIMIT_RETRY_DELAY = Duration.ofSeconds(2);
+
+    private final MembershipHost host;
+    private final NonMemberClient client;
+    private final CrashPoint crashes;
+    private final JoinCompletion completion;
+    private final MembershipJournal journal;
+    private final MembershipDirectories directories;
+
+    /**
+     * The arguments of the operator's join command.
+     *
+     * @param answered whether the member has answered at least one request
+     */
+    private record JoinArguments(
+            NodeAddress member,
+            JoinCredential credential,
+            boolean dropData,
+            boolean expelled,
+            Consumer<String> progress,
+            AtomicBoolean answered) {
+        boolean leadsTo(@Nullable String authority) {
+            return authority != null && authority.equals(credential.caFingerprint());
+        }
+    }
+
+    JoinProcedure(MembershipHost host, NonMemberClient client, JoinCompletion completion, CrashPoint crashes) {
+        this.host = host;
+        this.client = client;
+        this.completion = completion;
+        this.crashes = crashes;
+        this.journal = new MembershipJournal(host.data());
+        this.directories = new MembershipDirectories(host.data());
+    }
+
+    CompletionStage<Void> join(
+            NodeAddress member,
+            JoinCredential credential,
+            boolean dropData,
+            boolean expelled,
+            Consumer<String> progress) {
+        JoinArguments arguments =
+                new JoinArguments(member, credential, dropData, expelled, progress, new AtomicBoolean());
+        MembershipJournal.Entry unfinished;
+        try {
+            unfinished = journal.read();
+        } catch (IOException unreadable) {
+            return StepRunner.refuse(Failures.describe(unreadable));
+        }
+        if (unfinished != null && unfinished.kind() == MembershipJournal.Kind.LEAVE) {
+            return StepRunner.refuse(
+                    "this node is in the middle of leaving its cluster. Complete that first with \"xmpp "
+                            + "cluster remove\".");
+        }
+        boolean same = unfinished != null && facts(arguments).equals(unfinished.facts());
+        if (unfinished != null && unfinished.done().equals(SWAPPED)) {
+            return same || arguments.leadsTo(unfinished.facts().get(AUTHORITY))
+                    ? completion.finish(progress)
+                    : StepRunner.refuse("this node is in the middle of joining another cluster, through "
+                            + unfinished.facts().get(MEMBER)
+                            + ". Finish that with its token, or cancel it with \"xmpp cluster remove\".");
+        }
+        String refusal = expelled ? null : refusal(arguments);
+        if (refusal != null) {
+            return StepRunner.refuse(refusal);
+        }
+        if (isMember(arguments) && !expelled) {
+            progress.accept("this node is a member of that cluster already");
+            return CompletableFuture.completedFuture(null);
+        }
+        return begin(
+                arguments,
+                same
+                        || (unfinished != null
+                                && arguments.leadsTo(unfinished.facts().get(AUTHORITY))));
+    }
+
+    /**
+     * Completes a join through {@code member} that is in progress or already finished. Returns null if there is no such
+     * join.
+     */
+    @Nullable
+    CompletionStage<Void> joinedThrough(NodeAddress member, Consumer<String> progress) throws IOException {
+        MembershipJournal.Entry unfinished = journal.read();
+        if (unfinished != null
+                && unfinished.kind() == MembershipJournal.Kind.JOIN
+                && unfinished.done().equals(SWAPPED)) {
+            return member.toString().equals(unfinished.facts().get(MEMBER)) ? completion.finish(progress) : null;
+        }
+        if (unfinished != null || !listed(member)) {
+            return null;
+        }
+        progress.accept("this node is a member of that cluster already");
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private boolean listed(NodeAddress member) {
+        return host.status().peers().stream()
+                .anyMatch(peer -> peer.cluster().equals(member) && !peer.id().equals(host.self()));
+    }
+
+    private static Map<String, String> facts(JoinArguments arguments) {
+        Map<String, String> facts = new TreeMap<>();
+        String authority = arguments.credential().caFingerprint();
+        facts.put(AUTHORITY, authority == null ? "bundle" : authority);
+        facts.put(MEMBER, arguments.member().toString());
+        return facts;
+    }
+
+    private boolean isMember(JoinArguments arguments) {
+        return arguments.leadsTo(host.caFingerprint())
+                || (arguments.credential().caFingerprint() == null && listed(arguments.member()));
+    }
+
+    private @Nullable String refusal(JoinArguments arguments) {
+        ClusterStatus status = host.status();
+        boolean own = isMember(arguments) || arguments.member().equals(host.cluster());
+        if (own && status.peers().size() <= 1) {
+            return "that address belongs to this node's own cluster. Run the command on the node that "
+                    + "is to join, with the address of this one.";
+        }
+        if (!own && status.clustered() && status.peers().size() > 1) {
+            return "this node is a member of another cluster, with "
+                    + (status.peers().size() - 1) + " other nodes. Leave it first: \"xmpp cluster remove\".";
+        }
+        return null;
+    }
+
+    private CompletionStage<Void> begin(JoinArguments arguments, boolean same) {
+        MembershipJournal.Entry entry =
+                new MembershipJournal.Entry(MembershipJournal.Kind.JOIN, BEGUN, facts(arguments));
+        StepRunner steps = new StepRunner(host.files(), crashes, arguments.progress());
+        steps.work("join: key", "", () -> {
+            if (!same) {
+                DurableFiles.deleteTree(directories.next);
+            }
+            DurableFiles.deleteTree(directories.former);
+            journal.write(entry);
+            if (!NodeIdentity.present(directories.next)) {
+                ClusterCa none = ClusterCa.create(host.timers().now());
+                NodeIdentity.create(
+                                NodeId.random(host.random()),
+                                none,
+                                host.timers().now())
+                        .save(directories.next);
+            }
+        });
+        steps.then(
+                "join: compare",
+                "comparing this node's data with the cluster's",
+                () -> arguments.expelled()
+                        ? CompletableFuture.completedFuture(null) // its data is only an old copy of the cluster's data
+                        : compare(arguments));
+        steps.then(
+                "join: hello",
+                "asking " + arguments.member() + " to be admitted",
+                () -> admitted(arguments).thenAcceptAsync(answer -> prepare(arguments, answer, entry), host.files()));
+        steps.then("join: stop", "stopping the stand-alone node", host::stop);
+        steps.work("join: rename", "", () -> directories.swap(directories.former, crashes));
+        steps.work("join: commit", "", () -> journal.write(entry.after(SWAPPED)));
+        return steps.end().thenCompose(swapped -> completion.finish(arguments.progress()));
+    }
+
+    private CompletionStage<Void> compare(JoinArguments arguments) {
+        DataLossCheck comparison = new DataLossCheck(
+                arguments.credential().invitation(), body -> ask(arguments, TableDiffProtocol.SUBJECT, body));
+        return comparison.run(host.tables(), host.tableNames()).thenCompose(losses -> {
+            if (!comparison.replaced().isEmpty()) {
+                arguments
+                        .progress()
+                        .accept("the cluster has accounts with the same names; their passwords in the cluster apply "
+                                + "from now on: " + String.join(", ", comparison.replaced()));
+            }
+            if (losses.none()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            if (arguments.dropData()) {
+                arguments.progress().accept("dropping data that only this node has: " + losses);
+                return CompletableFuture.completedFuture(null);
+            }
+            return StepRunner.refuse("this node has data that is missing or different in the cluster: " + losses
+                    + ". Joining would drop it. Add it to the cluster first, or repeat the command with "
+                    + "--drop-data to discard it.");
+        });
+    }
+
+    private CompletionStage<AdmissionProtocol.Response> admitted(JoinArguments arguments) throws IOException {
+        NodeIdentity identity = NodeIdentity.load(directories.next);
+        AdmissionProtocol.Request request = new AdmissionProtocol.Request(
+                arguments.credential().invitation(),
+                identity.node(),
+                host.name(),
+                host.cluster(),
+                host.client(),
+                NodeKey.of(identity).request(),
+                true);
+        AtomicBoolean waiting = new AtomicBoolean();
+        return StepRunner.retry(
+                host.timers(),
+                RETRY_DELAY,
+                ADMISSION_TIMEOUT,
+                () -> ask(arguments, AdmissionProtocol.SUBJECT, request.encode())
+                        .thenCompose(bytes -> {
+                            AdmissionProtocol.Response answer = AdmissionProtocol.Response.decode(bytes);
+                            return switch (answer.verdict()) {
+                                case ADMITTED -> CompletableFuture.completedFuture(answer);
+                                case LATER -> {
+                                    if (waiting.compareAndSet(false, true)) {
+                                        arguments.progress().accept("waiting: " + answer.reason());
+                                    }
+                                    yield CompletableFuture.failedFuture(new RetryLaterException(answer.reason()));
+                                }
+                                case REFUSED -> StepRunner.refuse(answer.reason());
+                            };
+                        }),
+                RetryLaterException.class::isInstance);
+    }
+
+    private void prepare(JoinArguments arguments, AdmissionProtocol.Response answer, MembershipJournal.Entry entry) {
+        try {
+            NodeIdentity identity =
+                    NodeKey.of(NodeIdentity.load(directories.next)).certified(answer.certificate(), answer.ca());
+            boolean expected = arguments.credential().caFingerprint() == null
+                    || identity.authorities().stream().anyMatch(ca -> arguments.leadsTo(CertificateFingerprint.of(ca)));
+            if (!expected) {
+                throw new IOException("the member answered with the certificate of another cluster");
+            }
+            identity.save(directories.next);
+            MemberListFile.write(directories.next, answer.members());
+            journal.write(entry.after(PREPARED));
+        } catch (IOException failure) {
+            throw new java.io.UncheckedIOException(failure);
+        }
+    }
+
+    /**
+     * Sends a request to the member. A member that has answered once accepts this node's credential, so a later
+     * rejection is caused by its per-minute rate limit and is retried.
+     */
+    private CompletionStage<byte[]> ask(JoinArguments arguments, String subject, byte[] body) {
+        AtomicBoolean waiting = new AtomicBoolean();
+        return StepRunner.retry(
+                        host.timers(),
+                        RATE_LIMIT_RETRY_DELAY,
+                        RATE_LIMIT_TIMEOUT,
+                        () -> arguments.credential().ask(client, arguments.member(), subject, body),
+                        failure -> {
+                            boolean retry = arguments.answered().get()
+                                    && failure instanceof PeerException peer
+                                    && peer.kind() == PeerException.Kind.UNREACHABLE;
+                            if (retry && waiting.compareAndSet(false, true)) {
+                                arguments
+                                        .progress()
+                                        .accept("waiting until " + arguments.member() + " accepts more requests");
+                            }
+                            return retry;
+                        })
+                .thenApply(answer -> {
+                    arguments.answered().set(true);
+                    return answer;
+                })
+                .exceptionallyCompose(failure -> StepRunner.refuse(Failures.describe(failure)));
+    }
+}

@@ -1,0 +1,247 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Role;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.log.LogStatus;
+
+/**
+ * Leaves a cluster. Another member removes this node; then this node discards its log and restarts stand-alone with a
+ * copy of the tables. If the node crashes before the others have confirmed the removal, it is still a member. After the
+ * confirmation it never uses that identity again.
+ */
+final class LeaveProcedure {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaveProcedure.class);
+
+    static final String BEGUN = "begun";
+    static final String CONFIRMED = "told";
+    static final String SWAPPED = "swapped";
+    private static final String FORCED = "forced";
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(300);
+    private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(15);
+
+    private final MembershipHost host;
+    private final SelfRemovalRequest leaveNotice;
+    private final CrashPoint crashes;
+    private final MembershipJournal journal;
+    private final MembershipDirectories directories;
+    private final TableExportFile copy;
+
+    LeaveProcedure(MembershipHost host, NonMemberClient client, CrashPoint crashes) {
+        this.host = host;
+        this.leaveNotice = new SelfRemovalRequest(host, client);
+        this.crashes = crashes;
+        this.journal = new MembershipJournal(host.data());
+        this.directories = new MembershipDirectories(host.data());
+        this.copy = new TableExportFile(host.data());
+    }
+
+    /**
+     * The options for leaving.
+     *
+     * @param force leave even if only two voters would remain or no member can be notified
+     * @param resumed whether leaving began before this node restarted; the checks that passed then are not repeated
+     * @param stopServing makes this node refuse connections
+     */
+    record LeaveOptions(
+            boolean force, boolean resumed, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {}
+
+    /**
+     * Returns the options for resuming a leave that began before a restart and that the others have not confirmed. The
+     * node has refused connections since then.
+     */
+    LeaveOptions resumeOptions(MembershipJournal.Entry unfinished, Consumer<String> progress) {
+        return new LeaveOptions(unfinished.facts().containsKey(FORCED), true, LeaveProcedure::nothing, progress);
+    }
+
+    /** @param expelled whether the others have already removed this node */
+    CompletionStage<Void> leave(LeaveOptions options, boolean expelled) {
+        Consumer<String> progress = options.progress();
+        MembershipJournal.Entry unfinished;
+        try {
+            unfinished = journal.read();
+        } catch (IOException unreadable) {
+            return StepRunner.refuse(Failures.describe(unreadable));
+        }
+        if (unfinished != null
+                && unfinished.kind() == MembershipJournal.Kind.LEAVE
+                && !unfinished.done().equals(BEGUN)) {
+            return unfinished.done().equals(CONFIRMED) ? restart(progress) : restoreTables(progress);
+        }
+        ClusterStatus status = host.status();
+        if (!status.clustered() && !expelled && status.peers().size() <= 1) {
+            progress.accept("this node is in no cluster");
+            return CompletableFuture.completedFuture(null);
+        }
+        boolean lost = status.role() == Role.NO_QUORUM && !expelled;
+        String refusal = lost
+                ? MembershipPolicy.leaveWithoutQuorum(host.self(), options.force())
+                : MembershipPolicy.leave(status.peers(), host.self(), options.force() || options.resumed() || expelled);
+        if (refusal != null) {
+            return StepRunner.refuse(refusal);
+        }
+        boolean silent = expelled || host.others().isEmpty() || lost;
+        if (lost) {
+            progress.accept("leaving without notifying the other members: if one of them comes back, run \"xmpp "
+                    + "cluster remove " + host.self() + "\" there");
+        }
+        Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
+        // The node crashed after saving the copy. The others may have removed it since then, so its log alone is no
+        // longer reliable.
+        boolean kept = unfinished != null
+                && unfinished.kind() == MembershipJournal.Kind.LEAVE
+                && status.role() == Role.NO_QUORUM;
+        return new StepRunner(host.files(), crashes, progress)
+                .then(
+                        "leave: silence",
+                        "",
+                        () -> status.peers().size() > 1 ? options.stopServing().get() : nothing())
+                .then("leave: read", "", () -> status.role() == Role.NO_QUORUM && !kept ? salvage(progress) : nothing())
+                .work("leave: carry", "keeping a copy of domains, users and call bridges", () -> {
+                    if (kept) {
+                        return;
+                    }
+                    DurableFiles.deleteTree(directories.left);
+                    DurableFiles.deleteTree(directories.next);
+                    copy.save(host.tables(), host.tableNames());
+                    journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
+                })
+                .then("leave: hand over", "", () -> silent ? nothing() : transferLeadership(progress))
+                .then("leave: tell", "", () -> silent ? nothing() : notifyMembers(progress))
+                .work(
+                        "leave: told",
+                        "",
+                        () -> journal.write(
+                                new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, CONFIRMED, Map.of())))
+                .end()
+                .thenCompose(confirmed -> restart(progress));
+    }
+
+    /**
+     * Recovers the state from the local log. Without a quorum, a node has applied only the entries that it knew to be
+     * committed, which is almost none after a restart.
+     */
+    private CompletionStage<Void> salvage(Consumer<String> progress) {
+        progress.accept("reading all data on this node's disk");
+        return host.recoverFromLocalLog()
+                .exceptionallyCompose(failure -> host.stop()
+                        .thenCompose(stopped -> host.start(LogEngine.Start.RESUME))
+                        .thenCompose(
+                                open -> StepRunner.refuse("this node's log cannot be read without the other members ("
+                                        + Failures.describe(failure)
+                                        + "); nothing was changed, and the log is as it was")));
+    }
+
+    private CompletionStage<Void> transferLeadership(Consumer<String> progress) {
+        if (!host.log().status().leading()) {
+            return nothing();
+        }
+        progress.accept("handing leadership to another node");
+        return StepRunner.retry(
+                host.timers(),
+                RETRY_DELAY,
+                RETRY_TIMEOUT,
+                () -> host.log().transferLeadership().thenCompose(done -> successor()),
+                failure -> true);
+    }
+
+    private CompletionStage<Void> successor() {
+        LogStatus status = host.log().status();
+        boolean other = status.leader() != null && !status.leader().equals(host.self());
+        return other
+                ? nothing()
+                : CompletableFuture.failedFuture(new IllegalStateException("no other node has become the leader yet"));
+    }
+
+    private CompletionStage<Void> notifyMembers(Consumer<String> progress) {
+        progress.accept("notifying the other members that this node is leaving");
+        return StepRunner.retry(host.timers(), RETRY_DELAY, RETRY_TIMEOUT, this::notifyMembersOnce, failure -> true);
+    }
+
+    private CompletionStage<Void> notifyMembersOnce() {
+        List<NodeId> order = new ArrayList<>(host.others());
+        NodeId leader = host.log().status().leader();
+        if (leader != null && order.remove(leader)) {
+            order.add(0, leader);
+        }
+        return leaveNotice.send(order);
+    }
+
+    /** Runs the steps from the others' confirmation to the start of the new membership. */
+    CompletionStage<Void> restart(Consumer<String> progress) {
+        return new StepRunner(host.files(), crashes, progress)
+                .then("leave: stop", "dropping the cluster's data", host::stop)
+                .work(
+                        "leave: rename",
+                        "",
+                        () -> exchange(directories, host.timers().now(), host.random(), crashes))
+                .work(
+                        "leave: commit",
+                        "",
+                        () -> journal.write(
+                                new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, SWAPPED, Map.of())))
+                .then("leave: open", "starting as a stand-alone node", () -> host.start(LogEngine.Start.BOOTSTRAP))
+                .end()
+                .thenCompose(open -> restoreTables(progress));
+    }
+
+    /**
+     * Creates the new membership and swaps the directories. This needs nothing to be open, so it can also run at
+     * startup.
+     */
+    static void exchange(MembershipDirectories directories, Instant now, SecureRandom random, CrashPoint crashes)
+            throws IOException {
+        if (Files.exists(directories.left) && Files.exists(directories.current)) {
+            return; // both renames are done
+        }
+        MembershipDirectories.bootstrap(directories.next, now, random);
+        directories.swap(directories.left, crashes);
+    }
+
+    /** Runs the remaining steps after the new membership has started. */
+    CompletionStage<Void> restoreTables(Consumer<String> progress) {
+        return new StepRunner(host.files(), crashes, progress)
+                .then("leave: serve", "", () -> host.awaitServing(SERVING_TIMEOUT))
+                .then("leave: unload", "", () -> copy.restore(host.tables()))
+                .work("leave: clean", "", () -> {
+                    DurableFiles.deleteTree(directories.left);
+                    DurableFiles.deleteTree(directories.copy);
+                    copy.clear();
+                })
+                .work("leave: done", "this node left the cluster and runs alone", () -> {
+                    journal.clear();
+                    host.notice(null);
+                    LOG.info("left the cluster; stand-alone as node={}", host.self());
+                })
+                .end();
+    }
+
+    private static CompletionStage<Void> nothing() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns whether the journal entry belongs to an unfinished leave. */
+    static boolean isLeaving(MembershipJournal.@Nullable Entry entry) {
+        return entry != null && entry.kind() == MembershipJournal.Kind.LEAVE;
+    }
+}

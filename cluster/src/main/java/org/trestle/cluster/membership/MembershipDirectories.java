@@ -1,0 +1,100 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.pki.ClusterCa;
+import org.trestle.cluster.pki.NodeIdentity;
+
+/**
+ * The directories of a node's memberships: the current one, the one being prepared, and the one being discarded. A swap
+ * consists of two renames. After a crash between them, the set of existing directories shows how far the swap got.
+ */
+public final class MembershipDirectories {
+    private static final String FOUNDER = "founder.pem";
+
+    /** The current membership: identity, log and member list. */
+    public final Path current;
+
+    /** The membership that is being prepared. */
+    public final Path next;
+
+    /** The membership before a join, kept until the join is finished. */
+    public final Path former;
+
+    /** The membership in a cluster that this node left. */
+    public final Path left;
+
+    /** A copy of the current membership's log, for reading it without a quorum. */
+    public final Path copy;
+
+    public MembershipDirectories(Path data) {
+        current = data.resolve("cluster");
+        next = data.resolve("cluster.new");
+        former = data.resolve("cluster.old");
+        left = data.resolve("cluster.left");
+        copy = data.resolve("cluster.copy");
+    }
+
+    /** Creates the identity of a stand-alone node with its own CA. An existing complete identity is kept. */
+    public static void bootstrap(Path directory, Instant now, SecureRandom random) throws IOException {
+        if (NodeIdentity.present(directory)) {
+            return;
+        }
+        ClusterCa ca = ClusterCa.create(now);
+        Files.createDirectories(directory);
+        DurableFiles.write(directory.resolve(FOUNDER), ca.encode());
+        NodeIdentity.create(NodeId.random(random), ca, now).save(directory);
+    }
+
+    /**
+     * Returns whether the current membership was bootstrapped here and its CA is not yet known to be in the log. Only
+     * then may a missing log be treated as a new log.
+     */
+    public boolean isBootstrapping() {
+        return Files.exists(current.resolve(FOUNDER));
+    }
+
+    /** Returns the CA that {@link #bootstrap} created. */
+    public byte[] bootstrapCa() throws IOException {
+        return Files.readAllBytes(current.resolve(FOUNDER));
+    }
+
+    /** Deletes the local copy of the CA once the CA is in the log. */
+    public void finishBootstrap() throws IOException {
+        if (isBootstrapping()) {
+            DurableFiles.delete(current.resolve(FOUNDER));
+        }
+    }
+
+    /**
+     * Renames {@link #current} to {@code aside} and {@link #next} to {@link #current}. Resumes where an interrupted
+     * call stopped.
+     */
+    void swap(Path aside, CrashPoint crashes) throws IOException {
+        if (Files.exists(current) && Files.exists(next)) {
+            DurableFiles.rename(current, aside);
+        }
+        crashes.before("second rename");
+        if (!Files.exists(current)) {
+            DurableFiles.rename(next, current);
+        }
+    }
+
+    /** Reverts a complete or partial {@link #swap} and restores {@link #next}. */
+    void unswap(Path aside, CrashPoint crashes) throws IOException {
+        if (!Files.exists(aside)) {
+            return;
+        }
+        if (Files.exists(current)) {
+            DurableFiles.deleteTree(next);
+            DurableFiles.rename(current, next);
+        }
+        crashes.before("second rename back");
+        DurableFiles.rename(aside, current);
+    }
+}

@@ -1,0 +1,100 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.pki.NodeIdentity;
+import org.trestle.cluster.time.Timers;
+
+/** Repairs the membership directories at startup, before anything is opened, if a procedure was interrupted. */
+public final class MembershipRecovery {
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipRecovery.class);
+
+    private MembershipRecovery() {}
+
+    /** Ensures that {@code data/cluster} contains a membership, and returns the mode in which to start it. */
+    public static LogEngine.Start prepare(Path data, Timers timers, SecureRandom random) throws IOException {
+        MembershipJournal journal = new MembershipJournal(data);
+        MembershipDirectories directories = new MembershipDirectories(data);
+        MembershipJournal.Entry unfinished = journal.read();
+        DurableFiles.deleteTree(directories.copy);
+        if (unfinished == null) {
+            tidy(directories);
+            new TableExportFile(data).clear();
+            bootstrapIfNew(directories, timers, random);
+            return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+        }
+        if (unfinished.kind() == MembershipJournal.Kind.JOIN) {
+            return afterJoin(directories, journal, unfinished);
+        }
+        return afterLeave(directories, journal, unfinished, timers, random);
+    }
+
+    private static LogEngine.Start afterJoin(
+            MembershipDirectories directories, MembershipJournal journal, MembershipJournal.Entry unfinished)
+            throws IOException {
+        if (unfinished.done().equals(JoinProcedure.SWAPPED)) {
+            return LogEngine.Start.JOIN;
+        }
+        directories.unswap(directories.former, CrashPoint.NONE);
+        if (unfinished.done().equals(JoinCompletion.UNDOING)) {
+            DurableFiles.deleteTree(directories.next);
+            journal.clear();
+            LOG.info("an attempt to join a cluster was rolled back");
+        } else {
+            LOG.info("joining a cluster was interrupted before this node was changed; to continue, run "
+                    + "the same \"xmpp cluster join\" again");
+        }
+        return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+    }
+
+    private static LogEngine.Start afterLeave(
+            MembershipDirectories directories,
+            MembershipJournal journal,
+            MembershipJournal.Entry unfinished,
+            Timers timers,
+            SecureRandom random)
+            throws IOException {
+        if (unfinished.done().equals(LeaveProcedure.CONFIRMED)) {
+            LeaveProcedure.exchange(directories, timers.now(), random, CrashPoint.NONE);
+            journal.write(unfinished.after(LeaveProcedure.SWAPPED));
+        }
+        return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+    }
+
+    private static void tidy(MembershipDirectories directories) throws IOException {
+        if (!Files.exists(directories.current) && Files.exists(directories.former)) {
+            DurableFiles.rename(directories.former, directories.current);
+        }
+        DurableFiles.deleteTree(directories.next);
+        DurableFiles.deleteTree(directories.former);
+        DurableFiles.deleteTree(directories.left);
+    }
+
+    private static void bootstrapIfNew(MembershipDirectories directories, Timers timers, SecureRandom random)
+            throws IOException {
+        if (NodeIdentity.present(directories.current)) {
+            return;
+        }
+        String orphanedLogError = orphanedLogError(directories.current.resolve("log"));
+        if (orphanedLogError != null) {
+            throw new IOException(orphanedLogError);
+        }
+        MembershipDirectories.bootstrap(directories.current, timers.now(), random);
+        LOG.info("first start: this node is stand-alone");
+    }
+
+    private static @Nullable String orphanedLogError(Path log) {
+        return Files.exists(log)
+                ? log + " exists, but the node's identity files next to it do not. Restore node.id, "
+                        + "node.key, node.crt and ca.crt from a backup; or move the directory away to start "
+                        + "with an empty node, and join again."
+                : null;
+    }
+}

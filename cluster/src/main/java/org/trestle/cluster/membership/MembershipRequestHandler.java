@@ -1,0 +1,324 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.pki.ClusterCa;
+import org.trestle.cluster.pki.StoredInvite;
+import org.trestle.cluster.transport.ClockSkewDetector;
+
+/**
+ * The member's side of the membership protocol. It admits nodes that hold an invitation, reports which data a joining
+ * node would lose, informs returning nodes that they were removed, and removes members. Only the leader admits nodes,
+ * because it knows best which members are alive; followers forward the request.
+ */
+public final class MembershipRequestHandler {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final String REMEDY = " Print a new one on a member with \"xmpp cluster invite\".";
+
+    /** The logger keeps the name that operators know from existing logs. */
+    private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.FrontDesk");
+
+    /** The RPC with which a follower forwards an admission request to the leader. */
+    public static final String RELAY = "member.hello";
+
+    /** The RPC with which a member requests its own removal. */
+    public static final String REMOVE = "member.remove";
+
+    /** The RPC with which a node, which need not be a member, queries its membership status. */
+    public static final String STANDING = "member.standing";
+
+    /** The RPC with which the initial nodes ask each other whether a cluster already exists. */
+    public static final String CLUSTERED = "member.clustered";
+
+    /** The time within which an admitted node must become a member. */
+    private static final Duration ADMISSION_TIMEOUT = Duration.ofHours(1);
+
+    /** The RPC with which a member reports its new address before it can do so through the log. */
+    public static final String MOVED = "member.moved";
+
+    private final MembershipHost host;
+    private final MemberRemover removal;
+
+    public MembershipRequestHandler(MembershipHost host, CrashPoint crashes) {
+        this.host = host;
+        this.removal = new MemberRemover(host, crashes);
+    }
+
+    /** An admission request in the form in which a follower forwards it. */
+    private record ForwardedRequest(boolean trusted, byte[] binding, byte[] proven) {}
+
+    /**
+     * Returns whether a non-member may connect: an invited node, or a removed node that does not know of its removal.
+     */
+    public boolean expectsNonMembers() {
+        return !MembershipRows.invitations(host.tables()).isEmpty()
+                || !MembershipRows.removed(host.tables()).isEmpty();
+    }
+
+    /**
+     * Handles {@link AdmissionProtocol#SUBJECT} from a joining node.
+     *
+     * @param binding the SHA-256 of the certificate that this node presented to it
+     * @param trusted whether it presented a certificate from the trust bundle and therefore needs no invitation
+     */
+    public CompletionStage<byte[]> hello(byte[] proven, byte[] binding, boolean trusted) {
+        NodeId leader = host.log().status().leader();
+        if (leader == null) {
+            return answer(later("the cluster currently has no leader, so it cannot admit a node"));
+        }
+        byte[] relayed = FORMAT.write(out -> {
+            out.writeBoolean(trusted);
+            ByteFormat.bytes(out, binding);
+            ByteFormat.bytes(out, proven);
+        });
+        return leader.equals(host.self()) ? relayed(relayed) : host.ask(leader, RELAY, relayed);
+    }
+
+    /** Handles {@link #RELAY} from a member. */
+    public CompletionStage<byte[]> relayed(byte[] message) {
+        ForwardedRequest asked = FORMAT.read(
+                message, in -> new ForwardedRequest(in.readBoolean(), ByteFormat.bytes(in), ByteFormat.bytes(in)));
+        if (!host.log().status().leading()) {
+            return answer(later("the leader is changing"));
+        }
+        AdmissionProtocol.SignedRequest proven = AdmissionProtocol.SignedRequest.decode(asked.proven());
+        AdmissionProtocol.Request request = AdmissionProtocol.Request.decode(proven.body());
+        return host.tables()
+                .barrier()
+                .thenComposeAsync(read -> admit(request, proven, asked), host.files())
+                .exceptionally(failure -> later(Failures.describe(failure)))
+                .thenApply(AdmissionProtocol.Response::encode);
+    }
+
+    private CompletionStage<AdmissionProtocol.Response> admit(
+            AdmissionProtocol.Request request, AdmissionProtocol.SignedRequest proven, ForwardedRequest asked) {
+        Row row = MembershipRows.invitationRow(host.tables(), request.invitation());
+        String refusal = asked.trusted() ? null : invitation(row, request.id(), proven, asked.binding());
+        if (refusal != null) {
+            return done(AdmissionProtocol.Response.refusal(AdmissionProtocol.Verdict.REFUSED, refusal));
+        }
+        List<Peer> peers = host.status().peers();
+        String objection = MembershipPolicy.join(peers, request.id(), request.cluster());
+        Peer holder = MembershipPolicy.holder(peers, request.id(), request.cluster());
+        if (objection != null) {
+            boolean mayDie = holder != null && holder.up();
+            return done(AdmissionProtocol.Response.refusal(
+                    mayDie ? AdmissionProtocol.Verdict.LATER : AdmissionProtocol.Verdict.REFUSED, objection));
+        }
+        CompletionStage<Void> cleared = CompletableFuture.completedFuture(null);
+        if (holder != null) {
+            LOG.info(
+                    "{} is down, and node={} takes its place at {}",
+                    MembershipPolicy.describe(holder),
+                    request.id(),
+                    request.cluster());
+            cleared = removal.remove(holder.id(), holder.name());
+        }
+        return cleared.thenCompose(free -> host.tables().commit(admission(row, request)))
+                .thenApply(outcome -> {
+                    if (!outcome.applied()) {
+                        return later("another node used the invitation at the same moment");
+                    }
+                    LOG.info("admitted node={} name={} address={}", request.id(), request.name(), request.cluster());
+                    return certified(request);
+                });
+    }
+
+    /** Returns the reason why a proof is invalid, or null if it is valid. */
+    private @Nullable String proofError(@Nullable Row row, AdmissionProtocol.SignedRequest proven, byte[] binding) {
+        if (row == null) {
+            return "this cluster knows no such invitation: it expired long ago or was issued by another " + "cluster."
+                    + REMEDY;
+        }
+        MembershipRows.Invitation invitation = invitation(row);
+        Instant now = host.timers().now();
+        if (!now.isBefore(invitation.expires())) {
+            return "the invitation expired at " + invitation.expires() + ", "
+                    + ClockSkewDetector.formatApproximately(invitation.expires(), now) + " ago by the clock of node "
+                    + host.name()
+                    + ", which decides (" + now
+                    + "). If it was printed a moment ago, either this clock or that of the member that "
+                    + "printed it is wrong: \"timedatectl\" shows them." + REMEDY;
+        }
+        StoredInvite stored = new StoredInvite(invitation.id(), invitation.digest(), invitation.expires());
+        return stored.accepts(proven.proof(), proven.body(), binding, now)
+                ? null
+                : "the token does not match the invitation." + REMEDY;
+    }
+
+    private static MembershipRows.Invitation invitation(Row row) {
+        return MembershipRows.Invitation.decode(row.key().substring(row.key().indexOf('/') + 1), row.value());
+    }
+
+    /** Returns the reason why an invitation cannot be used, or null if it can. */
+    private @Nullable String invitation(
+            @Nullable Row row, NodeId asker, AdmissionProtocol.SignedRequest proven, byte[] binding) {
+        String proofError = proofError(row, proven, binding);
+        if (proofError != null || row == null) {
+            return proofError;
+        }
+        MembershipRows.Invitation invitation = invitation(row);
+        NodeId usedBy = invitation.usedBy();
+        if (usedBy != null && !usedBy.equals(asker)) {
+            return "the invitation was used by node " + usedBy + " already, and an invitation admits only one node."
+                    + REMEDY;
+        }
+        return null;
+    }
+
+    private Change admission(@Nullable Row row, AdmissionProtocol.Request request) {
+        Instant now = host.timers().now();
+        MembershipRows.Joining joining = new MembershipRows.Joining(
+                request.id(), request.name(), request.cluster(), request.client(), now.plus(ADMISSION_TIMEOUT));
+        Change.Builder change =
+                Change.of().put(MembershipRows.TABLE, MembershipRows.joiningKey(request.id()), joining.encode());
+        if (row != null) {
+            MembershipRows.Invitation used = MembershipRows.Invitation.decode(request.invitation(), row.value());
+            change.put(
+                    MembershipRows.TABLE, row.key(), used.usedBy(request.id()).encode(), row.version());
+        }
+        for (MembershipRows.Invitation old : MembershipRows.invitations(host.tables())) {
+            if (!old.id().equals(request.invitation())
+                    && old.expires().plus(ADMISSION_TIMEOUT).isBefore(now)) {
+                change.delete(MembershipRows.TABLE, MembershipRows.invitationKey(old.id()));
+            }
+        }
+        for (MembershipRows.Joining old : MembershipRows.joining(host.tables())) {
+            boolean replaced = old.cluster().equals(request.cluster()) && !removal.inConfiguration(old.id());
+            if (!old.id().equals(request.id()) && (replaced || old.until().isBefore(now))) {
+                change.delete(MembershipRows.TABLE, MembershipRows.joiningKey(old.id()));
+            }
+        }
+        return change.build();
+    }
+
+    private AdmissionProtocol.Response certified(AdmissionProtocol.Request request) {
+        Row authority = host.tables().get(MembershipRows.TABLE, MembershipRows.CA);
+        if (authority == null) {
+            return later("the cluster has no certificate authority yet");
+        }
+        try {
+            ClusterCa ca = ClusterCa.decode(authority.value());
+            byte[] certificate =
+                    ca.issue(request.id(), request.request(), host.timers().now());
+            List<AdmissionProtocol.Member> members = new ArrayList<>();
+            for (Peer peer : host.status().peers()) {
+                if (!peer.id().equals(request.id())) {
+                    members.add(new AdmissionProtocol.Member(peer.id(), peer.name(), peer.cluster(), peer.client()));
+                }
+            }
+            return new AdmissionProtocol.Response(
+                    AdmissionProtocol.Verdict.ADMITTED, "", certificate, ca.certificatePem(), members);
+        } catch (IOException malformed) {
+            return AdmissionProtocol.Response.refusal(
+                    AdmissionProtocol.Verdict.REFUSED, String.valueOf(malformed.getMessage()));
+        }
+    }
+
+    /** Handles {@link TableDiffProtocol#SUBJECT} from a joining node. */
+    public CompletionStage<byte[]> compare(byte[] message, byte[] binding, boolean trusted) {
+        AdmissionProtocol.SignedRequest proven = AdmissionProtocol.SignedRequest.decode(message);
+        TableDiffProtocol.DiffRequest question = TableDiffProtocol.DiffRequest.decode(proven.body());
+        Row row = MembershipRows.invitationRow(host.tables(), question.invitation());
+        if (question.table().equals(MembershipRows.TABLE)) {
+            return StepRunner.refuse("the table \"" + MembershipRows.TABLE + "\" is internal to the cluster");
+        }
+        String proofError = trusted ? null : proofError(row, proven, binding);
+        if (proofError != null) {
+            return StepRunner.refuse(proofError);
+        }
+        // Run off the thread that applies the log, because a request may cover a whole table.
+        return host.tables()
+                .barrier()
+                .thenApplyAsync(
+                        read -> TableDiffProtocol.encode(TableDiffProtocol.missing(question, host.tables())),
+                        host.files());
+    }
+
+    /** Handles {@link #STANDING} from a node that may not be a member. */
+    public CompletionStage<byte[]> standing(byte[] message) {
+        NodeId asker = MembershipStatus.requester(message);
+        return host.tables().barrier().thenApply(read -> {
+            boolean member = removal.inConfiguration(asker);
+            boolean coming = MembershipRows.joining(host.tables()).stream()
+                    .anyMatch(joining -> joining.id().equals(asker));
+            MembershipRows.Removed removed = MembershipRows.removed(host.tables(), asker);
+            if (member || coming) {
+                return MembershipStatus.MEMBER.encode();
+            }
+            return removed == null
+                    ? MembershipStatus.UNKNOWN.encode()
+                    : MembershipStatus.removed(removed.at(), removed.by()).encode();
+        });
+    }
+
+    /** Handles {@link #CLUSTERED} from a node that holds a certificate from the trust bundle. */
+    public CompletionStage<byte[]> clustered(boolean trusted) {
+        return trusted
+                ? CompletableFuture.completedFuture(BootstrapDiscovery.answer(MembershipRows.clustered(host.tables())))
+                : StepRunner.refuse("this request needs a certificate from the trust bundle");
+    }
+
+    /** Handles {@link #REMOVE}, with which a member requests its own removal. */
+    public CompletionStage<byte[]> remove(NodeId from) {
+        Peer peer = MembershipPolicy.find(host.status().peers(), from);
+        return removal.remove(from, peer == null ? from.value() : peer.name()).thenApply(done -> new byte[0]);
+    }
+
+    /**
+     * Encodes a member's new address. The member reports it directly, because the others cannot reach it and it
+     * therefore cannot commit the change itself.
+     */
+    public static byte[] moved(AdmissionProtocol.Member self) {
+        return FORMAT.write(out -> {
+            out.writeUTF(self.name());
+            out.writeUTF(self.cluster().toString());
+            out.writeUTF(self.client().toString());
+        });
+    }
+
+    /** Handles {@link #MOVED}. */
+    public CompletionStage<byte[]> moved(NodeId from, byte[] where) {
+        Instant until = host.timers().now().plus(ADMISSION_TIMEOUT);
+        MembershipRows.Joining row = FORMAT.read(
+                where,
+                in -> new MembershipRows.Joining(
+                        from,
+                        in.readUTF(),
+                        NodeAddress.parse(in.readUTF(), 1),
+                        NodeAddress.parse(in.readUTF(), 1),
+                        until));
+        return host.tables()
+                .commit(Change.of()
+                        .put(MembershipRows.TABLE, MembershipRows.joiningKey(from), row.encode())
+                        .build())
+                .thenApply(outcome -> new byte[0]);
+    }
+
+    private static AdmissionProtocol.Response later(String reason) {
+        return AdmissionProtocol.Response.refusal(AdmissionProtocol.Verdict.LATER, reason);
+    }
+
+    private static CompletionStage<AdmissionProtocol.Response> done(AdmissionProtocol.Response answer) {
+        return CompletableFuture.completedFuture(answer);
+    }
+
+    private static CompletionStage<byte[]> answer(AdmissionProtocol.Response answer) {
+        return CompletableFuture.completedFuture(answer.encode());
+    }
+}

@@ -1,0 +1,46 @@
+package org.trestle.cluster.membership;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queries this node's membership status. It connects as a non-member, because members reject requests from nodes that
+ * they have removed.
+ */
+public final class MembershipStatusQuery {
+    private final MembershipHost host;
+    private final NonMemberClient client;
+
+    public MembershipStatusQuery(MembershipHost host, NonMemberClient client) {
+        this.host = host;
+        this.client = client;
+    }
+
+    /** Returns the response of the first member that answers, or null if none does. */
+    public CompletionStage<@Nullable MembershipStatus> ask() {
+        List<AdmissionProtocol.Member> members = new ArrayList<>();
+        try {
+            members.addAll(MemberListFile.read(new MembershipDirectories(host.data()).current));
+        } catch (IOException unreadable) {
+            return CompletableFuture.failedFuture(unreadable);
+        }
+        byte[] request = MembershipStatus.request(host.self());
+        CompletionStage<@Nullable MembershipStatus> answer =
+                CompletableFuture.failedFuture(new IOException("no member to ask"));
+        for (AdmissionProtocol.Member member : members) {
+            if (!member.id().equals(host.self())) {
+                answer = answer.exceptionallyCompose(failure -> client.ask(
+                                member.cluster(),
+                                host.caFingerprint(),
+                                MembershipRequestHandler.STANDING,
+                                binding -> request)
+                        .thenApply(MembershipStatus::decode));
+            }
+        }
+        return answer.exceptionally(nobody -> null);
+    }
+}

@@ -1,0 +1,39 @@
+package org.trestle.cluster.membership;
+
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.MembershipException;
+import org.trestle.cluster.api.NodeId;
+
+/** Asks a member to remove this node from the cluster. */
+final class SelfRemovalRequest {
+    private final MembershipHost host;
+    private final MembershipStatusQuery statusQuery;
+
+    SelfRemovalRequest(MembershipHost host, NonMemberClient client) {
+        this.host = host;
+        this.statusQuery = new MembershipStatusQuery(host, client);
+    }
+
+    /**
+     * Tries {@code members} in turn until one has removed this node. A lost response looks like a refusal, because a
+     * member no longer accepts requests from a node that it has removed. On failure, this node therefore checks its
+     * status as a non-member.
+     */
+    CompletionStage<Void> send(Collection<NodeId> members) {
+        CompletionStage<byte[]> response =
+                CompletableFuture.failedFuture(new MembershipException("no member is known"));
+        for (NodeId member : members) {
+            response = response.exceptionallyCompose(
+                    failure -> host.ask(member, MembershipRequestHandler.REMOVE, new byte[0]));
+        }
+        return response.<Void>thenApply(answer -> null)
+                .exceptionallyCompose(failure -> statusQuery
+                        .ask()
+                        .thenCompose(standing -> standing != null && !standing.member()
+                                ? CompletableFuture.completedFuture(null)
+                                : CompletableFuture.<Void>failedFuture(Failures.cause(failure))));
+    }
+}

@@ -1,0 +1,226 @@
+package org.trestle.cluster.membership;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * The protocol that finds the rows of a joining node that the cluster lacks or stores with another value, so that
+ * joining never loses data silently. Only hashes of the values are sent.
+ */
+public final class TableDiffProtocol {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** The RPC subject. A joining node includes the proof of its invitation. */
+    public static final String SUBJECT = "join.compare";
+
+    /** The maximum number of rows per request. */
+    public static final int MAX_ROWS_PER_REQUEST = 2_000;
+
+    /** The maximum bytes of keys and hashes per request. A joining node may send 64 KiB per message. */
+    private static final int MAX_REQUEST_BYTES = 60_000;
+
+    /** The number of rows that share one hash in the first pass. */
+    static final int ROWS_PER_RANGE = 500;
+
+    /**
+     * The table name prefix for a request about ranges. A member running the first release knows no table of that name
+     * and reports all ranges as missing, so the joining node falls back to the row requests that this member supports.
+     */
+    private static final String RANGES_PREFIX = ".ranges/";
+
+    /** The table name prefix for a request that compares only keys and ignores values. */
+    static final String KEYS_PREFIX = ".names/";
+
+    /**
+     * The hash length in bytes. It suffices to distinguish values because there is no incentive to create collisions.
+     */
+    private static final int HASH_BYTES = 16;
+
+    /** A row's key and the first half of the SHA-256 of its value. */
+    public record Entry(String key, byte[] hash) {}
+
+    /** A request to compare part of one table. */
+    public record DiffRequest(String invitation, String table, List<Entry> entries) {
+        public DiffRequest {
+            entries = List.copyOf(entries);
+        }
+
+        public byte[] encode() {
+            return FORMAT.write(out -> {
+                out.writeUTF(invitation);
+                out.writeUTF(table);
+                out.writeInt(entries.size());
+                for (Entry entry : entries) {
+                    out.writeUTF(entry.key());
+                    ByteFormat.bytes(out, entry.hash());
+                }
+            });
+        }
+
+        public static DiffRequest decode(byte[] bytes) {
+            return FORMAT.read(bytes, in -> {
+                String invitation = in.readUTF();
+                String table = in.readUTF();
+                int count = in.readInt();
+                if (count < 0 || count > MAX_ROWS_PER_REQUEST) {
+                    throw new IllegalArgumentException(count + " rows in one request");
+                }
+                List<Entry> entries = new ArrayList<>();
+                for (int i = 0; i < count; i++) {
+                    entries.add(new Entry(in.readUTF(), ByteFormat.bytes(in)));
+                }
+                return new DiffRequest(invitation, table, entries);
+            });
+        }
+    }
+
+    private TableDiffProtocol() {}
+
+    /** Splits {@code rows} of one table into requests of bounded size. */
+    static List<DiffRequest> requests(String invitation, String table, List<Row> rows) {
+        return split(
+                invitation,
+                table,
+                rows.stream()
+                        .map(row -> new Entry(row.key(), hash(row.value())))
+                        .toList());
+    }
+
+    /**
+     * Creates summary requests with one entry per {@value #ROWS_PER_RANGE} rows, consisting of the last key and the hash of the
+     * range.
+     */
+    static List<DiffRequest> ranges(String invitation, String table, List<Row> rows) {
+        List<Entry> entries = new ArrayList<>();
+        for (int from = 0; from < rows.size(); from += ROWS_PER_RANGE) {
+            List<Row> range = rows.subList(from, Math.min(from + ROWS_PER_RANGE, rows.size()));
+            entries.add(new Entry(range.get(range.size() - 1).key(), hash(range)));
+        }
+        return split(invitation, RANGES_PREFIX + table, entries);
+    }
+
+    private static List<DiffRequest> split(String invitation, String table, List<Entry> all) {
+        List<DiffRequest> requests = new ArrayList<>();
+        List<Entry> entries = new ArrayList<>();
+        int bytes = 0;
+        for (Entry entry : all) {
+            int size = 2 + entry.key().getBytes(StandardCharsets.UTF_8).length + 4 + HASH_BYTES;
+            if (entries.size() == MAX_ROWS_PER_REQUEST || bytes + size > MAX_REQUEST_BYTES) {
+                requests.add(new DiffRequest(invitation, table, entries));
+                entries = new ArrayList<>();
+                bytes = 0;
+            }
+            entries.add(entry);
+            bytes += size;
+        }
+        if (!entries.isEmpty()) {
+            requests.add(new DiffRequest(invitation, table, entries));
+        }
+        return requests;
+    }
+
+    /**
+     * Returns the keys that {@code tables} lacks or stores with another value. For a range request, returns the ranges
+     * that differ.
+     */
+    static List<String> missing(DiffRequest request, Tables tables) {
+        if (request.table().startsWith(RANGES_PREFIX)) {
+            return different(request, tables.rows(request.table().substring(RANGES_PREFIX.length())));
+        }
+        if (request.table().startsWith(KEYS_PREFIX)) {
+            String table = request.table().substring(KEYS_PREFIX.length());
+            return request.entries().stream()
+                    .map(Entry::key)
+                    .filter(key -> tables.get(table, key) == null)
+                    .toList();
+        }
+        List<String> missing = new ArrayList<>();
+        for (Entry entry : request.entries()) {
+            Row row = tables.get(request.table(), entry.key());
+            if (row == null || !MessageDigest.isEqual(hash(row.value()), entry.hash())) {
+                missing.add(entry.key());
+            }
+        }
+        return missing;
+    }
+
+    /**
+     * Returns the ranges that differ. A range's start is derived from the previous range, so the first range of a
+     * request may be a false positive.
+     */
+    private static List<String> different(DiffRequest request, List<Row> rows) {
+        List<String> different = new ArrayList<>();
+        int next = 0;
+        for (Entry range : request.entries()) {
+            int end = next;
+            while (end < rows.size() && rows.get(end).key().compareTo(range.key()) <= 0) {
+                end++;
+            }
+            int from = Math.max(next, end - ROWS_PER_RANGE);
+            if (!MessageDigest.isEqual(hash(rows.subList(from, end)), range.hash())) {
+                different.add(range.key());
+            }
+            next = end;
+        }
+        return different;
+    }
+
+    /** Encodes the answer. */
+    public static byte[] encode(List<String> missing) {
+        return FORMAT.write(out -> {
+            out.writeInt(missing.size());
+            for (String key : missing) {
+                out.writeUTF(key);
+            }
+        });
+    }
+
+    /** Decodes the answer. */
+    public static List<String> decode(byte[] bytes) {
+        return FORMAT.read(bytes, in -> {
+            int count = in.readInt();
+            if (count < 0 || count > MAX_ROWS_PER_REQUEST) {
+                throw new IllegalArgumentException(count + " rows in one response");
+            }
+            List<String> missing = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+                missing.add(in.readUTF());
+            }
+            return missing;
+        });
+    }
+
+    private static byte[] hash(byte[] value) {
+        return Arrays.copyOf(sha256().digest(value), HASH_BYTES);
+    }
+
+    private static byte[] hash(List<Row> rows) {
+        MessageDigest all = sha256();
+        for (Row row : rows) {
+            byte[] key = row.key().getBytes(StandardCharsets.UTF_8);
+            all.update(ByteBuffer.allocate(8)
+                    .putInt(key.length)
+                    .putInt(row.value().length)
+                    .array());
+            all.update(key);
+            all.update(row.value());
+        }
+        return Arrays.copyOf(all.digest(), HASH_BYTES);
+    }
+
+    private static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
+        }
+    }
+}

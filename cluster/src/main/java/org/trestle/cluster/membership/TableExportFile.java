@@ -1,0 +1,129 @@
+package org.trestle.cluster.membership;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.disk.DurableFiles;
+
+/**
+ * The copy of the tables that a node keeps when it leaves its cluster, excluding that cluster's own metadata. It is
+ * stored in one file, readable only by its owner, until it has been committed to the log of the next membership.
+ */
+final class TableExportFile {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** The logger keeps the name that operators know from existing logs. */
+    private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Carried");
+
+    private static final int MAGIC = 0x54524331;
+    private static final int CHUNK_ROWS = 1_000;
+
+    /** Half of the maximum command size. A larger row is committed on its own. */
+    private static final int CHUNK_BYTES = 256 << 10;
+
+    private final Path file;
+
+    TableExportFile(Path data) {
+        file = data.resolve("join").resolve("tables");
+    }
+
+    void save(Tables tables, Iterable<String> names) throws IOException {
+        DurableFiles.write(
+                file,
+                to -> FORMAT.write(to, out -> {
+                    out.writeInt(MAGIC);
+                    for (String table : names) {
+                        for (Row row : table.equals(MembershipRows.TABLE) ? List.<Row>of() : tables.rows(table)) {
+                            out.writeBoolean(true);
+                            out.writeUTF(row.table());
+                            out.writeUTF(row.key());
+                            ByteFormat.bytes(out, row.value());
+                        }
+                    }
+                    out.writeBoolean(false);
+                }));
+    }
+
+    boolean present() {
+        return Files.exists(file);
+    }
+
+    void clear() throws IOException {
+        if (present()) {
+            DurableFiles.delete(file);
+        }
+    }
+
+    /** Commits the copied rows to {@code tables} in bounded batches. */
+    CompletionStage<Void> restore(Tables tables) throws IOException {
+        if (!present()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        DataInputStream in = FORMAT.open(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
+        if (in.readInt() != MAGIC) {
+            in.close();
+            throw new IOException(file + " does not hold tables");
+        }
+        return new RowReader(in).into(tables).whenComplete((done, failure) -> {
+            try {
+                in.close();
+            } catch (IOException unimportant) {
+                LOG.debug("{} was not closed", file, unimportant);
+            }
+        });
+    }
+
+    /**
+     * Reads the remaining rows with one row of lookahead, so that a row's size is known before it is added to a change.
+     */
+    private static final class RowReader {
+        private final DataInputStream in;
+        private @Nullable Row next;
+
+        RowReader(DataInputStream in) throws IOException {
+            this.in = in;
+            this.next = read();
+        }
+
+        private @Nullable Row read() throws IOException {
+            return in.readBoolean() ? new Row(in.readUTF(), in.readUTF(), ByteFormat.bytes(in), 0) : null;
+        }
+
+        CompletionStage<Void> into(Tables tables) {
+            if (next == null) {
+                return CompletableFuture.completedFuture(null);
+            }
+            try {
+                return tables.commit(chunk()).thenComposeAsync(outcome -> into(tables));
+            } catch (IOException damaged) {
+                return CompletableFuture.failedFuture(damaged);
+            }
+        }
+
+        private Change chunk() throws IOException {
+            Change.Builder change = Change.of();
+            int bytes = 0;
+            for (int rows = 0; next != null && rows < CHUNK_ROWS; rows++) {
+                bytes += 3 * (next.table().length() + next.key().length()) + next.value().length;
+                if (rows > 0 && bytes > CHUNK_BYTES) {
+                    break;
+                }
+                change.put(next.table(), next.key(), next.value());
+                next = read();
+            }
+            return change.build();
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package org.trestle.cluster.node;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.transport.PeerTransport;
+
+/** Sends RPCs over the transport of the node's current membership. Between two memberships, all calls fail. */
+final class DelegatingRpc implements NodeRpc {
+    /** Separates the subjects of the rest of the node from the cluster's internal subjects. */
+    private static final String PREFIX = "node-";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
+    private volatile @Nullable PeerTransport current;
+
+    void follow(@Nullable PeerTransport transport) {
+        current = transport;
+        if (transport != null) {
+            handlers.forEach((subject, handler) -> registerOn(transport, subject, handler));
+        }
+    }
+
+    @Override
+    public CompletionStage<byte[]> call(NodeId node, String subject, byte[] request) {
+        PeerTransport transport = current;
+        return transport == null
+                ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node is changing its cluster"))
+                : transport.request(node, PREFIX + subject, request, TIMEOUT);
+    }
+
+    @Override
+    public void register(String subject, Function<byte[], CompletionStage<byte[]>> handler) {
+        handlers.put(subject, handler);
+        PeerTransport transport = current;
+        if (transport != null) {
+            registerOn(transport, subject, handler);
+        }
+    }
+
+    private static void registerOn(
+            PeerTransport transport, String subject, Function<byte[], CompletionStage<byte[]>> handler) {
+        transport.handle(PREFIX + subject, (from, request) -> handler.apply(request));
+    }
+}

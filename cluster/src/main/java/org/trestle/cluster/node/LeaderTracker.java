@@ -1,0 +1,94 @@
+package org.trestle.cluster.node;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Election;
+import org.trestle.cluster.api.Election.StepDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.time.Timers;
+
+/** Tracks the leader changes that this node observes. Written on the log's thread. */
+final class LeaderTracker {
+    private final Timers timers;
+    private final NodeId self;
+    private final BooleanSupplier wasPaused;
+    private final Consumer<Election> listener;
+    private volatile Seen seen = new Seen(null, 0, 0, null);
+
+    /** While there is no leader, the last time at which the previous one was known to lead; otherwise 0. */
+    private long left;
+
+    private record Seen(
+            @Nullable NodeId leader,
+            long term,
+            long nanos,
+            @Nullable Instant at) {}
+
+    /** @param wasPaused whether this process was paused recently */
+    LeaderTracker(Timers timers, NodeId self, BooleanSupplier wasPaused, Consumer<Election> listener) {
+        this.timers = timers;
+        this.self = self;
+        this.wasPaused = wasPaused;
+        this.listener = listener;
+    }
+
+    /** @param sinceHeard returns the time since the last contact with a member, or null */
+    void update(LogStatus status, Function<NodeId, @Nullable Duration> sinceHeard) {
+        Seen before = seen;
+        NodeId leader = status.leader();
+        NodeId former = before.leader();
+        boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
+        if (same) {
+            left = 0; // the same leader was only in doubt for a moment
+            return;
+        }
+        if (former != null && left == 0) {
+            left = lastLed(former, status, sinceHeard);
+        }
+        if (leader == null) {
+            return;
+        }
+        Instant now = timers.now();
+        long nanos = timers.nanos();
+        seen = new Seen(leader, status.term(), nanos, now);
+        Duration gap = former == null ? null : Duration.ofNanos(Math.max(0, nanos - left));
+        left = 0;
+        listener.accept(new Election(now, status.term(), leader, former, gap, stepDownReason(before, status)));
+    }
+
+    private @Nullable StepDownReason stepDownReason(Seen before, LogStatus status) {
+        if (!self.equals(before.leader())) {
+            return null;
+        }
+        return status.handedOver() == before.term()
+                ? StepDownReason.HANDED_OVER
+                : wasPaused.getAsBoolean() ? StepDownReason.STOOD_STILL : null;
+    }
+
+    private long lastLed(NodeId former, LogStatus status, Function<NodeId, @Nullable Duration> sinceHeard) {
+        long now = timers.nanos();
+        if (former.equals(self)) {
+            return status.handedOver() == seen.term() || status.lastQuorumContact() == 0
+                    ? now
+                    : status.lastQuorumContact();
+        }
+        Duration silence = sinceHeard.apply(former);
+        return silence == null ? now : now - silence.toNanos();
+    }
+
+    @Nullable
+    Duration since() {
+        Seen last = seen;
+        return last.leader() == null ? null : Duration.ofNanos(Math.max(0, timers.nanos() - last.nanos()));
+    }
+
+    @Nullable
+    Instant at() {
+        return seen.at();
+    }
+}

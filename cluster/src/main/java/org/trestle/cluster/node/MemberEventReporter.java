@@ -1,0 +1,58 @@
+package org.trestle.cluster.node;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberRecord;
+import org.trestle.cluster.state.NodeListener;
+
+/** Reports when and why members start and stop serving, as this node observes it. */
+record MemberEventReporter(NodeId self, String name, ClusterState state, Liveness liveness, ClusterListener listener)
+        implements NodeListener {
+
+    @Override
+    public void up(MemberRecord member, long epoch) {
+        listener.nodeUp(member.id(), member.name(), epoch);
+    }
+
+    @Override
+    public void lost(MemberRecord member, long index) {
+        NodeId node = member.id();
+        long epoch = state.epochs().epoch(node);
+        if (!node.equals(self)) { // this node reports its own fencing, with a more precise reason
+            listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
+        }
+    }
+
+    @Override
+    public void gone(NodeId node) {
+        long epoch = state.epochs().epoch(node);
+        if (epoch != 0) {
+            listener.nodeDown(node, "", epoch, NodeDownReason.REMOVED, Duration.ZERO);
+        }
+    }
+
+    void diskFull(NodeId node) {
+        MemberRecord member = state.member(node);
+        if (member != null) {
+            listener.nodeDown(node, member.name(), state.epochs().epoch(node), NodeDownReason.DISK_FULL, Duration.ZERO);
+        }
+    }
+
+    /** Reports that this node itself was fenced. */
+    void serving(boolean now) {
+        Liveness.@Nullable Fence fence = liveness.fence();
+        if (!now && fence != null) {
+            listener.nodeDown(self, name, fence.epoch(), fence.reason(), fence.silence());
+        }
+    }
+
+    private Duration silence(NodeId node) {
+        Duration silence = liveness.sinceHeard(node);
+        return silence == null ? Duration.ZERO : silence;
+    }
+}

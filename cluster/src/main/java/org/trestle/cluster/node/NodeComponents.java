@@ -1,0 +1,38 @@
+package org.trestle.cluster.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.util.concurrent.Executor;
+import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.NodeCommands;
+import org.trestle.cluster.state.StandbySelector;
+import org.trestle.cluster.state.StateTables;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * The components that outlive a node's individual memberships.
+ *
+ * @param loop the serial executor for decisions about this node
+ * @param files the serial executor for file I/O
+ */
+record NodeComponents(
+        ClusterSettings settings,
+        MembershipDirectories places,
+        LogEngine engine,
+        TransportFactory links,
+        Timers timers,
+        EventLoop loop,
+        Executor files,
+        MeterRegistry metrics,
+        ClusterState state,
+        StateTables tables,
+        NodeCommands nodes,
+        StandbySelector standbys,
+        TrustBundleStore trust,
+        DelegatingBus bus,
+        DelegatingRpc rpc,
+        ServingState serving,
+        ClusterListeners listeners) {}

@@ -1,0 +1,41 @@
+package org.trestle.cluster.node;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.trestle.cluster.api.Subscription;
+
+/**
+ * Tracks whether this node serves, across all its memberships. Listeners receive each change once, in order, on one
+ * loop.
+ */
+final class ServingState {
+    private final Executor loop;
+    private final List<Consumer<Boolean>> listeners = new ArrayList<>();
+    private volatile boolean serving;
+
+    ServingState(Executor loop) {
+        this.loop = loop;
+    }
+
+    boolean serving() {
+        return serving;
+    }
+
+    /** Must be called on the loop. */
+    void set(boolean may) {
+        if (may != serving) {
+            serving = may;
+            List.copyOf(listeners).forEach(listener -> listener.accept(may));
+        }
+    }
+
+    Subscription listen(Consumer<Boolean> listener) {
+        loop.execute(() -> {
+            listeners.add(listener);
+            listener.accept(serving);
+        });
+        return () -> loop.execute(() -> listeners.remove(listener));
+    }
+}

@@ -1,0 +1,141 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.storage.StorageException;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Handles append requests from the leader: checks them with the safety guards and flushes the entries before
+ * acknowledging them. Runs on the Raft thread.
+ */
+final class AppendHandler {
+    private final RaftContext raft;
+    private final RaftSafetyGuards guards;
+    private final QuorumClock clock;
+    private final Runnable leaderHeard;
+    private final SyncMark synced;
+    private final LogReaders readers;
+    private final Timers timers;
+    private long matchedTerm;
+    private long matched;
+    private long leaderCommitTerm;
+    private long leaderCommit;
+
+    /** The collaborators that take part in an append. */
+    record Dependencies(
+            RaftContext raft,
+            RaftSafetyGuards guards,
+            QuorumClock clock,
+            Runnable leaderHeard,
+            SyncMark synced,
+            LogReaders readers) {}
+
+    AppendHandler(Dependencies parts, Timers timers) {
+        this.raft = parts.raft();
+        this.guards = parts.guards();
+        this.clock = parts.clock();
+        this.leaderHeard = parts.leaderHeard();
+        this.synced = parts.synced();
+        this.readers = parts.readers();
+        this.timers = timers;
+    }
+
+    CompletableFuture<AppendResponse> append(AppendRequest request, long quorumAge) {
+        AppendRequest admitted = guards.admit(request);
+        if (admitted == null) {
+            return raft.getRaftRole()
+                    .onAppend(guards.withoutEntries(request))
+                    .thenApply(response -> guards.refusal(request, response));
+        }
+        boolean overlap = !admitted.entries().isEmpty() && raft.getLogWriter().getLastIndex() > admitted.prevLogIndex();
+        if (overlap) {
+            mayTruncate(admitted);
+        }
+        return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
+            if (overlap) {
+                readers.refresh(); // must precede the apply, which is a later task on this thread
+            }
+            if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
+                clock.heardLeader(timers.nanos(), quorumAge);
+                leaderHeard.run();
+                if (response.succeeded()) {
+                    flushAndApply(admitted, response);
+                }
+            }
+            return response;
+        });
+    }
+
+    private void mayTruncate(AppendRequest request) {
+        long kept = request.prevLogTerm() == 0 ? 0 : request.prevLogIndex();
+        if (kept < synced.mark()) {
+            mark(kept);
+        }
+    }
+
+    /**
+     * Flushes before acknowledging. Atomix alone acknowledges entries that are not on disk yet, so a power failure
+     * could lose them.
+     */
+    private void flushAndApply(AppendRequest request, AppendResponse response) {
+        raft.getLogWriter().flush(); // a heartbeat response also acknowledges entries
+        if (!request.entries().isEmpty()) {
+            mark(raft.getLogWriter().getLastIndex());
+        }
+        matchedTerm = request.term();
+        matched = response.lastLogIndex();
+        apply();
+    }
+
+    /** Advances the sync mark to the commit index. Committed entries have always been flushed. */
+    void markCommitted() {
+        long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
+        if (committed > synced.mark()) {
+            mark(committed);
+        }
+    }
+
+    private void mark(long index) {
+        try {
+            synced.set(index);
+        } catch (IOException failure) {
+            throw new StorageException(failure);
+        }
+    }
+
+    /**
+     * Handles a commit index from the leader of {@code term}. Applies the entries that are known to match the leader's
+     * log, without waiting for the next heartbeat.
+     */
+    void advance(long term, long commit) {
+        if (term >= leaderCommitTerm) {
+            leaderCommit = term == leaderCommitTerm ? Math.max(leaderCommit, commit) : commit;
+            leaderCommitTerm = term;
+            apply();
+        }
+    }
+
+    /**
+     * Applies up to the lower of the commit index and the match index, because the commit notification may arrive
+     * before the entries.
+     */
+    private void apply() {
+        if (leaderCommitTerm != matchedTerm
+                || leaderCommitTerm != raft.getTerm()
+                || raft.getRole() == RaftServer.Role.LEADER) {
+            return;
+        }
+        long known = Math.min(leaderCommit, matched);
+        if (known > raft.getCommitIndex()) {
+            raft.setFirstCommitIndex(known);
+            raft.setCommitIndex(known);
+            raft.getServiceManager().applyAll(known);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.impl.RaftServiceManager;
+import io.atomix.protocols.raft.storage.log.RaftLogReader;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.journal.Indexed;
+import io.atomix.utils.concurrent.ThreadContext;
+import io.atomix.utils.concurrent.ThreadContextFactory;
+import java.lang.reflect.Field;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Feeds committed entries to the state machine a few at a time. Atomix alone reads all of them at once and queues them
+ * in memory. After a restart that is the whole log after the snapshot, while the snapshot is still loading. On a new
+ * member it is one task for every entry ever written. Runs on the Raft thread.
+ */
+final class ApplyThrottle extends RaftServiceManager {
+    /** More entries, each of at most half a mebibyte, are read only while fewer than this many wait to be applied. */
+    static final int MAX_READ_AHEAD_ENTRIES = 16;
+
+    private final RaftContext raft;
+    private final Field enqueued;
+    private final Map<Long, CompletableFuture<Object>> awaited = new HashMap<>();
+    private final AtomicInteger inFlight = new AtomicInteger();
+    private volatile boolean behind;
+    private boolean stepping;
+    private long targetIndex;
+    private long enqueuedIndex;
+
+    private ApplyThrottle(RaftContext raft, ThreadContext machine, ThreadContextFactory sessions)
+            throws ReflectiveOperationException {
+        super(raft, machine, sessions);
+        this.raft = raft;
+        enqueued = field(RaftServiceManager.class, "lastEnqueued");
+        enqueuedIndex = enqueued.getLong(this);
+    }
+
+    /** Replaces the service manager that Atomix created, which has not done anything yet and stays idle. */
+    static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
+        Field place = field(RaftContext.class, "stateMachine");
+        Object idle = place.get(raft);
+        Field reader = field(RaftServiceManager.class, "reader");
+        ((RaftLogReader) reader.get(idle)).close();
+        reader.set(idle, null); // releases its buffer
+        // It checks every ten seconds whether to take a snapshot, unless one appears to be in progress.
+        field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
+        ThreadContext machine =
+                (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
+        place.set(raft, new ApplyThrottle(raft, machine, sessions));
+    }
+
+    private static Field field(Class<?> type, String name) throws NoSuchFieldException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+
+    @Override
+    public void applyAll(long index) {
+        targetIndex = Math.max(targetIndex, index);
+        enqueueMore();
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // as in Atomix, the caller knows the entry's result type
+    public <T> CompletableFuture<T> apply(long index) {
+        if (index <= enqueuedIndex) {
+            return super.apply(index);
+        }
+        CompletableFuture<Object> answer = awaited.computeIfAbsent(index, each -> new CompletableFuture<>());
+        applyAll(index);
+        return (CompletableFuture<T>) answer;
+    }
+
+    private void enqueueMore() {
+        behind = enqueuedIndex
+                < targetIndex; // set before reading the count, so that the thread that lowers the count calls again
+        if (!behind || stepping || inFlight.get() >= MAX_READ_AHEAD_ENTRIES) {
+            return;
+        }
+        skip();
+        for (int i = 0; i < MAX_READ_AHEAD_ENTRIES && enqueuedIndex < targetIndex; i++) {
+            enqueue(++enqueuedIndex);
+        }
+        behind = enqueuedIndex < targetIndex;
+        if (behind) {
+            stepping = true;
+            raft.getThreadContext()
+                    .execute(
+                            () -> { // runs after these entries have been read
+                                stepping = false;
+                                enqueueMore();
+                            });
+        }
+    }
+
+    /** Skips the entries that a snapshot has replaced. */
+    private void skip() {
+        long before = Math.min(targetIndex, raft.getLogReader().getFirstIndex() - 1);
+        if (enqueuedIndex < before) {
+            enqueuedIndex = before;
+            awaited.entrySet()
+                    .removeIf(waiting -> waiting.getKey() <= before
+                            && waiting.getValue()
+                                    .completeExceptionally(
+                                            new IndexOutOfBoundsException("entry " + waiting.getKey() + " is gone")));
+            try {
+                enqueued.setLong(this, enqueuedIndex);
+            } catch (IllegalAccessException impossible) {
+                throw new IllegalStateException(impossible);
+            }
+        }
+    }
+
+    private void enqueue(long index) {
+        CompletableFuture<Object> answer = awaited.remove(index);
+        if (answer == null) {
+            super.applyAll(index);
+            return;
+        }
+        super.apply(index).whenComplete((result, failure) -> {
+            if (failure == null) {
+                answer.complete(result);
+            } else {
+                answer.completeExceptionally(failure);
+            }
+        });
+    }
+
+    @Override
+    public <T> CompletableFuture<T> apply(Indexed<? extends RaftLogEntry> entry) {
+        inFlight.incrementAndGet();
+        CompletableFuture<T> applied = super.apply(entry);
+        applied.whenComplete((result, failure) -> {
+            if (inFlight.decrementAndGet() == MAX_READ_AHEAD_ENTRIES / 2 && behind) {
+                raft.getThreadContext().execute(this::enqueueMore);
+            }
+        });
+        return applied;
+    }
+}

@@ -1,0 +1,70 @@
+package org.trestle.cluster.raft;
+
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects duplicate batches. Each node has one batch in flight at a time and numbers its commands in order, so the last
+ * number and the last results per node are sufficient. This is part of the replicated state: it is single-threaded and
+ * reads no clock.
+ */
+final class BatchDeduplicator {
+    private static final byte[] NONE = Batch.encodeResults(java.util.List.of());
+
+    private record Seen(long session, long last, byte[] results) {}
+
+    private final Map<Long, Seen> nodes = new TreeMap<>();
+
+    /** Returns the stored results if the batch is a duplicate, or null if it is new. */
+    byte @Nullable [] duplicateResults(Batch batch) {
+        Seen seen = nodes.get(batch.node());
+        if (seen == null || batch.session() > seen.session) {
+            return null;
+        }
+        if (batch.session() < seen.session || batch.last() < seen.last) {
+            return NONE; // from an ended session or answered long ago, so no caller waits for the results
+        }
+        return batch.last() == seen.last ? seen.results : null;
+    }
+
+    void applied(Batch batch, byte[] results) {
+        nodes.put(batch.node(), new Seen(batch.session(), batch.last(), results));
+    }
+
+    /** Forgets a node that was removed permanently. */
+    void forget(long node) {
+        nodes.remove(node);
+    }
+
+    void clear() {
+        nodes.clear();
+    }
+
+    void write(DataOutput out) throws IOException {
+        out.writeInt(nodes.size());
+        for (Map.Entry<Long, Seen> entry : nodes.entrySet()) {
+            out.writeLong(entry.getKey());
+            out.writeLong(entry.getValue().session);
+            out.writeLong(entry.getValue().last);
+            out.writeInt(entry.getValue().results.length);
+            out.write(entry.getValue().results);
+        }
+    }
+
+    void read(DataInput in) throws IOException {
+        nodes.clear();
+        int count = in.readInt();
+        for (int i = 0; i < count; i++) {
+            long node = in.readLong();
+            long session = in.readLong();
+            long last = in.readLong();
+            byte[] results = new byte[in.readInt()];
+            in.readFully(results);
+            nodes.put(node, new Seen(session, last, results));
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.storage.log.RaftLog;
+import io.atomix.protocols.raft.storage.log.RaftLogReader;
+import io.atomix.protocols.raft.storage.log.RaftLogWriter;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.journal.Indexed;
+import io.atomix.storage.journal.JournalReader;
+import io.atomix.storage.journal.JournalSegment;
+import io.atomix.storage.journal.SegmentedJournal;
+import io.atomix.storage.journal.SegmentedJournalReader;
+import java.lang.reflect.Field;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Atomix's log with a cache of the most recent entries, so that the disk is read only for lagging readers. Atomix alone
+ * reads a mebibyte ahead for each entry and for each {@code hasNext}. To open a reader it scans a whole file, once per
+ * member, while the cluster waits for the new leader. Runs on the Raft thread.
+ */
+final class CachingRaftLog extends RaftLog {
+    private final RaftContext raft;
+    private final SegmentedJournal<RaftLogEntry> journal;
+    private final Field current;
+    private final RecentEntries recent = new RecentEntries();
+    private final Writer writer;
+    private final IdleSegmentRoller quiet;
+    private final LogFlusher flushes;
+
+    private CachingRaftLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal, ProcessHalter halt)
+            throws ReflectiveOperationException {
+        super(journal, false);
+        this.raft = raft;
+        this.journal = journal;
+        this.writer = new Writer();
+        this.quiet = new IdleSegmentRoller(journal);
+        this.flushes = new LogFlusher(journal, halt);
+        current = field(SegmentedJournalReader.class, "currentReader");
+    }
+
+    /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
+    @SuppressWarnings("unchecked") // the declared types of the fields
+    static void set(RaftContext raft, ProcessHalter halt) throws ReflectiveOperationException {
+        Object journal = field(RaftLog.class, "journal").get(raft.getLog());
+        CachingRaftLog log = new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt);
+        raft.getLogReader().close();
+        field(RaftContext.class, "raftLog").set(raft, log);
+        field(RaftContext.class, "logWriter").set(raft, log.writer);
+        field(RaftContext.class, "logReader").set(raft, log.openReader(1, JournalReader.Mode.ALL));
+    }
+
+    static Field field(Class<?> type, String name) throws NoSuchFieldException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+
+    /**
+     * Prevents compaction while this leader sends its snapshot to a member. Atomix would restart the transfer with each
+     * new snapshot, so a busy cluster with a large state could never add a member.
+     */
+    @Override
+    public boolean isCompactable(long index) {
+        return super.isCompactable(index) && !(raft.getRole() == RaftServer.Role.LEADER && sending());
+    }
+
+    private boolean sending() {
+        return raft.getCluster().getRemoteMemberStates().stream().anyMatch(member -> member.getNextSnapshotIndex() > 0);
+    }
+
+    @Override
+    public RaftLogWriter writer() {
+        return writer;
+    }
+
+    @Override
+    public RaftLogReader openReader(long index, JournalReader.Mode mode) {
+        return new Reader(index, mode);
+    }
+
+    private long first() {
+        return journal.segments().iterator().next().index();
+    }
+
+    /** Opens a file reader at this entry, using the segment's position index. */
+    private SegmentedJournalReader<RaftLogEntry> open(long index) {
+        long start = 0;
+        for (JournalSegment<RaftLogEntry> segment : journal.segments()) {
+            start = segment.index() < index ? Math.max(start, segment.index()) : start;
+        }
+        if (start == 0) {
+            return journal.openReader(index);
+        }
+        SegmentedJournalReader<RaftLogEntry> reader = journal.openReader(start);
+        try {
+            ((JournalReader<?>) current.get(reader)).reset(index);
+        } catch (IllegalAccessException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+        return reader;
+    }
+
+    private final class Writer extends RaftLogWriter {
+        Writer() {
+            super(journal.writer(), CachingRaftLog.this);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // the entry is only read
+        public <T extends RaftLogEntry> Indexed<T> append(T entry) {
+            quiet.before(entry);
+            flushes.written();
+            Indexed<T> written = super.append(entry);
+            recent.add((Indexed<RaftLogEntry>) written);
+            return written;
+        }
+
+        @Override
+        public void append(Indexed<RaftLogEntry> entry) {
+            flushes.written();
+            super.append(entry);
+            recent.add(entry);
+        }
+
+        @Override
+        public void reset(long index) {
+            recent.clear();
+            flushes.written();
+            super.reset(index);
+        }
+
+        @Override
+        public void truncate(long index) {
+            recent.truncate(index);
+            flushes.written();
+            super.truncate(index);
+        }
+
+        @Override
+        public void flush() {
+            flushes.flush();
+        }
+    }
+
+    /** A reader that opens the files only for entries that are no longer cached. */
+    private final class Reader extends RaftLogReader {
+        private final JournalReader.Mode mode;
+        private long next;
+        private @Nullable Indexed<RaftLogEntry> last;
+        private @Nullable SegmentedJournalReader<RaftLogEntry> files;
+
+        @SuppressWarnings("NullAway") // every method that would use the null delegate is overridden
+        Reader(long index, JournalReader.Mode mode) {
+            super(null, CachingRaftLog.this, mode);
+            this.mode = mode;
+            reset(index);
+        }
+
+        /** Clamps the position to the log, which may have been compacted or truncated since the last read. */
+        private long clampPosition() {
+            long now = Math.max(first(), Math.min(next, journal.writer().getNextIndex()));
+            if (now != next) {
+                next = now;
+                last = null;
+            }
+            return now;
+        }
+
+        private SegmentedJournalReader<RaftLogEntry> files() {
+            SegmentedJournalReader<RaftLogEntry> known = files;
+            if (known == null || known.getNextIndex() != next) {
+                close();
+                known = open(next);
+                files = known;
+            }
+            return known;
+        }
+
+        @Override
+        public long getFirstIndex() {
+            return first();
+        }
+
+        @Override
+        public long getCurrentIndex() {
+            long following = clampPosition();
+            return last != null ? last.index() : following > first() ? following - 1 : 0;
+        }
+
+        @Override
+        public @Nullable Indexed<RaftLogEntry> getCurrentEntry() {
+            if (last == null && getCurrentIndex() > 0) {
+                last = recent.get(next - 1);
+                last = last == null ? files().getCurrentEntry() : last;
+            }
+            return last;
+        }
+
+        @Override
+        public long getNextIndex() {
+            return clampPosition();
+        }
+
+        @Override
+        public boolean hasNext() {
+            long end = journal.writer().getLastIndex();
+            return clampPosition() <= (mode == JournalReader.Mode.COMMITS ? Math.min(end, raft.getCommitIndex()) : end)
+                    && (recent.get(next) != null || files().hasNext());
+        }
+
+        @Override
+        public Indexed<RaftLogEntry> next() {
+            Indexed<RaftLogEntry> entry = recent.get(clampPosition());
+            if (entry == null) {
+                entry = files().next();
+            } else {
+                close(); // the reader has caught up; release the file reader's buffer of more than a mebibyte
+            }
+            last = entry;
+            next = entry.index() + 1;
+            return entry;
+        }
+
+        @Override
+        public void reset() {
+            reset(first());
+        }
+
+        @Override
+        public void reset(long index) {
+            next = index;
+            last = null;
+            clampPosition();
+        }
+
+        @Override
+        public void close() {
+            if (files != null) {
+                files.close();
+                files = null;
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "reader at " + next;
+        }
+    }
+}

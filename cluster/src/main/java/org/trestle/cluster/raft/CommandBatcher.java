@@ -1,0 +1,286 @@
+package org.trestle.cluster.raft;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Batches this node's commands. One batch is in flight at a time, and the commands that queue up meanwhile form the
+ * next one. The queue is bounded in bytes and in waiting time.
+ */
+final class CommandBatcher {
+    /** Maximum size of the commands in one batch. A larger command is sent alone. */
+    static final int BATCH_BYTES = 256 << 10;
+    /** Maximum size of one command. */
+    static final int COMMAND_BYTES = 512 << 10;
+
+    private static final int OVERHEAD = 64;
+    private static final Duration SWEEP = Duration.ofMillis(100);
+
+    private static final class PendingCommand {
+        final Batch.Kind kind;
+        final byte[] command;
+        final long deadline;
+        final CompletableFuture<byte[]> result = new CompletableFuture<>();
+
+        PendingCommand(Batch.Kind kind, byte[] command, long deadline) {
+            this.kind = kind;
+            this.command = command;
+            this.deadline = deadline;
+        }
+
+        int cost() {
+            return command.length + OVERHEAD;
+        }
+    }
+
+    private final Object lock = new Object();
+    private final Deque<PendingCommand> queue = new ArrayDeque<>();
+    private final Deque<PendingCommand> urgent = new ArrayDeque<>();
+    private final Deque<PendingCommand> sent = new ArrayDeque<>();
+    private final AtomicLong pending = new AtomicLong();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final AtomicInteger openBatchScopes = new AtomicInteger();
+    private final long node;
+    private final LogTuning tuning;
+    private final Timers timers;
+    private final Executor raftThread;
+    private final Executor applyingThread;
+    private final AppliedIndex applied;
+    private @Nullable LeaderSession session;
+    private long firstSession;
+    private long next = 1;
+    private boolean inFlight;
+    private boolean sweeping;
+    private volatile boolean closed;
+
+    CommandBatcher(
+            long node,
+            LogTuning tuning,
+            Timers timers,
+            Executor raftThread,
+            Executor applyingThread,
+            AppliedIndex applied) {
+        this.node = node;
+        this.tuning = tuning;
+        this.timers = timers;
+        this.raftThread = raftThread;
+        this.applyingThread = applyingThread;
+        this.applied = applied;
+    }
+
+    /** Queues one command. Thread-safe. */
+    CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command) {
+        return submit(kind, command, false);
+    }
+
+    /** Queues a command for the next batch, ahead of the backlog and regardless of its size. Thread-safe. */
+    CompletableFuture<byte[]> submitUrgent(byte[] command) {
+        return submit(Batch.Kind.COMMANDS, command, true);
+    }
+
+    private CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command, boolean isUrgent) {
+        if (command.length > COMMAND_BYTES) {
+            return CompletableFuture.failedFuture(new IllegalArgumentException(
+                    "a command of " + command.length + " bytes; at most " + COMMAND_BYTES + " fit"));
+        }
+        PendingCommand waiting = new PendingCommand(
+                kind, command, timers.nanos() + tuning.submit().toNanos());
+        if (closed) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("this node's log is closed; the command was not sent"));
+        }
+        if (pending.addAndGet(waiting.cost()) > tuning.pending() && !isUrgent) {
+            pending.addAndGet(-waiting.cost());
+            return CompletableFuture.failedFuture(new ClusterUnavailableException("more than " + tuning.pending()
+                    + " bytes of commands are already queued; the command was not sent"));
+        }
+        boolean first;
+        synchronized (lock) {
+            (isUrgent ? urgent : queue).add(waiting);
+            first = !sweeping;
+            sweeping = true;
+        }
+        if (first) {
+            sweepLater();
+        }
+        if (isUrgent || openBatchScopes.get() == 0) {
+            wake();
+        }
+        return waiting.result;
+    }
+
+    /**
+     * Runs {@code submitting} and starts the batch only afterwards, so that it contains all the submitted commands.
+     * Thread-safe.
+     */
+    void batch(Runnable submitting) {
+        openBatchScopes.incrementAndGet();
+        try {
+            submitting.run();
+        } finally {
+            openBatchScopes.decrementAndGet();
+            boolean more;
+            synchronized (lock) {
+                more = !queue.isEmpty();
+            }
+            if (more) {
+                wake();
+            }
+        }
+    }
+
+    /** Returns the bytes of pending commands, for the metric. Thread-safe. */
+    long pending() {
+        return pending.get();
+    }
+
+    /**
+     * Called on the Raft thread when the first session has been opened. {@code first} is its cluster-wide unique
+     * number.
+     */
+    void begin(LeaderSession opened, long first) {
+        session = opened;
+        firstSession = first;
+        sendNextBatch();
+    }
+
+    void close() {
+        closed = true;
+        List<PendingCommand> left = new ArrayList<>();
+        synchronized (lock) {
+            left.addAll(urgent);
+            urgent.clear();
+            left.addAll(queue);
+            left.addAll(sent);
+            queue.clear();
+            sent.clear();
+        }
+        left.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
+                "this node's log was closed; the command may have taken effect or not")));
+    }
+
+    private void wake() {
+        if (scheduled.compareAndSet(false, true)) {
+            raftThread.execute(() -> {
+                scheduled.set(false);
+                sendNextBatch();
+            });
+        }
+    }
+
+    private void sendNextBatch() {
+        LeaderSession ready = session;
+        if (inFlight || ready == null || closed) {
+            return;
+        }
+        List<PendingCommand> batch = nextBatch();
+        if (batch.isEmpty()) {
+            return;
+        }
+        inFlight = true;
+        List<byte[]> commands = batch.stream().map(waiting -> waiting.command).toList();
+        Batch entry = new Batch(node, firstSession, next, batch.get(0).kind, commands);
+        next = entry.last() + 1;
+        ready.submit(entry.encode(), (index, results) -> {
+            inFlight = false;
+            // The callers' continuations are client work, which must not run on the Raft thread.
+            applyingThread.execute(() -> applied.await(index, () -> complete(batch, results)));
+            sendNextBatch();
+        });
+    }
+
+    private List<PendingCommand> nextBatch() {
+        List<PendingCommand> batch = new ArrayList<>();
+        synchronized (lock) {
+            long bytes = 0;
+            Deque<PendingCommand> source = urgent.isEmpty() ? queue : urgent;
+            while (!source.isEmpty()) {
+                PendingCommand head = source.element();
+                boolean fits =
+                        batch.isEmpty() || (bytes + head.cost() <= BATCH_BYTES && batch.get(0).kind == head.kind);
+                if (!fits) {
+                    break;
+                }
+                bytes += head.cost();
+                batch.add(source.remove());
+            }
+            sent.addAll(batch);
+        }
+        return batch;
+    }
+
+    private void complete(List<PendingCommand> batch, byte[] encoded) {
+        synchronized (lock) {
+            for (int i = 0; i < batch.size(); i++) {
+                sent.poll();
+            }
+        }
+        List<byte[]> results = Batch.decodeResults(encoded);
+        for (int i = 0; i < batch.size(); i++) {
+            PendingCommand waiting = batch.get(i);
+            pending.addAndGet(-waiting.cost());
+            byte[] outcome = i < results.size() ? results.get(i) : new byte[0];
+            if (CommandResultCodec.isFailed(outcome)) {
+                waiting.result.completeExceptionally(
+                        new IllegalStateException("the state machine failed: " + CommandResultCodec.failure(outcome)));
+            } else {
+                waiting.result.complete(CommandResultCodec.body(outcome));
+            }
+        }
+    }
+
+    private void sweepLater() {
+        timers.after(SWEEP, () -> {
+            if (!closed && sweep()) {
+                sweepLater();
+            }
+        });
+    }
+
+    /** Fails expired commands. Returns false when no commands remain, so that an idle node runs no timer. */
+    private boolean sweep() {
+        long now = timers.nanos();
+        List<PendingCommand> unsent = new ArrayList<>();
+        List<PendingCommand> unknown = new ArrayList<>();
+        boolean more;
+        synchronized (lock) {
+            if (!queue.isEmpty() && now - queue.element().deadline > 0) {
+                // Fail the newer commands too, so that no command takes effect after an earlier one was dropped.
+                unsent.addAll(queue);
+                queue.clear();
+            }
+            while (!urgent.isEmpty() && now - urgent.element().deadline > 0) {
+                unsent.add(urgent.remove());
+            }
+            sent.stream().filter(waiting -> now - waiting.deadline > 0).forEach(unknown::add);
+            sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
+            more = sweeping;
+        }
+        // Callers that retry do so in the order of the failures, so the older commands fail first.
+        unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
+                "no quorum of the cluster answered in time; the command may have taken effect or not")));
+        unsent.forEach(waiting -> {
+            pending.addAndGet(-waiting.cost());
+            waiting.result.completeExceptionally(new ClusterUnavailableException(
+                    "no quorum of the cluster could be reached; the command was not sent and has no effect"));
+        });
+        return more;
+    }
+
+    static long position(byte[] barrier) {
+        return ByteBuffer.wrap(barrier).getLong();
+    }
+}

@@ -1,0 +1,76 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * Notifies followers of a new commit index immediately, because callers wait until all nodes have applied an entry. The
+ * message is one-way, since a request would wake every node twice. If it is lost, the next append request carries the
+ * index. Runs on the leader's Raft thread.
+ */
+final class CommitNotifier {
+    private static final String SUBJECT = "commit";
+
+    /** Minimum interval between notifications. Under load, the next append requests carry the commit index. */
+    private static final long MIN_INTERVAL_NANOS = Duration.ofMillis(2).toNanos();
+
+    private final RaftContext raft;
+    private final PeerTransport transport;
+    private final Timers timers;
+    private boolean scheduled;
+    private long last;
+
+    CommitNotifier(RaftContext raft, PeerTransport transport, Timers timers) {
+        this.raft = raft;
+        this.transport = transport;
+        this.timers = timers;
+        last = timers.nanos() - MIN_INTERVAL_NANOS;
+    }
+
+    /** Passes each received term and commit index to {@code advance}, on any thread. */
+    void receive(BiConsumer<Long, Long> advance) {
+        transport.onMessage(SUBJECT, (from, body) -> {
+            if (body.readableBytes() >= 2 * Long.BYTES) {
+                advance.accept(body.readLong(), body.readLong());
+            }
+        });
+    }
+
+    void notifyFollowers() {
+        if (scheduled || raft.getRole() != RaftServer.Role.LEADER) {
+            return;
+        }
+        long wait = last + MIN_INTERVAL_NANOS - timers.nanos();
+        if (wait <= 0) {
+            sendNow();
+        } else {
+            scheduled = true;
+            raft.getThreadContext().schedule(Duration.ofNanos(wait), () -> {
+                scheduled = false;
+                sendNow();
+            });
+        }
+    }
+
+    private void sendNow() {
+        if (raft.getRole() != RaftServer.Role.LEADER) {
+            return;
+        }
+        last = timers.nanos();
+        for (RaftMember member : raft.getCluster().getMembers()) {
+            NodeId node = MemberIds.node(member.memberId());
+            if (!node.equals(transport.self())) {
+                ByteBuf message = Unpooled.buffer(2 * Long.BYTES);
+                transport.send(node, SUBJECT, message.writeLong(raft.getTerm()).writeLong(raft.getCommitIndex()));
+            }
+        }
+    }
+}

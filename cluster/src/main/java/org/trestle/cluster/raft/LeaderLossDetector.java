@@ -1,0 +1,136 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.impl.RaftContext;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Makes a follower start an election before the election timeout if the leader refuses connections or
+ * {@linkplain QuorumClock#leaderLags lags}. Followers take turns, so that they do not split the vote. Thread-safe.
+ */
+final class LeaderLossDetector {
+    private static final Duration TURN = Duration.ofMillis(60);
+    /** Number of times that a leader is checked again if it refused a connection but was heard afterwards. */
+    private static final int CHECKS = 3;
+
+    private final Timers timers;
+    private final QuorumClock clock;
+    private final Runnable election;
+    private final Predicate<MemberId> abandoned;
+    /** A leader that refuses connections and is silent for this long is considered gone. */
+    private final Duration silence;
+
+    private final AtomicBoolean lagCheckScheduled = new AtomicBoolean();
+    private volatile @Nullable RaftContext context;
+    private volatile @Nullable MemberId refused;
+
+    /**
+     * @param election starts an election; called on a follower's Raft thread
+     * @param abandoned tests whether all connections to a member were closed in a way that indicates process exit
+     */
+    LeaderLossDetector(
+            Timers timers, QuorumClock clock, Runnable election, Predicate<MemberId> abandoned, LogTuning tuning) {
+        this.silence = tuning.heartbeatOverdue();
+        this.timers = timers;
+        this.clock = clock;
+        this.election = election;
+        this.abandoned = abandoned;
+    }
+
+    void attach(RaftContext raft) {
+        context = raft;
+    }
+
+    /** Returns true from the moment the last leader refused a connection until a leader is heard again. */
+    boolean leaderRefuses() {
+        return refused != null;
+    }
+
+    void leaderHeard() {
+        if (refused != null) {
+            refused = null;
+        }
+        RaftContext raft = context;
+        RaftMember leader = raft == null ? null : lagging(raft);
+        if (raft != null && leader != null && lagCheckScheduled.compareAndSet(false, true)) {
+            later(raft, TURN.multipliedBy(1 + turn(raft, leader.memberId())), () -> {
+                lagCheckScheduled.set(false);
+                if (leader.equals(lagging(raft))) {
+                    election.run();
+                }
+            });
+        }
+    }
+
+    /** Returns the leader if it lags, otherwise null. */
+    private @Nullable RaftMember lagging(RaftContext raft) {
+        return raft.getState() == RaftContext.State.READY && clock.leaderLags(timers.nanos(), raft.getElectionTimeout())
+                ? raft.getLeader()
+                : null;
+    }
+
+    /** Called when a connection to {@code node} was refused. */
+    void onRefused(NodeId node) {
+        RaftContext raft = context;
+        if (raft != null) {
+            raft.getThreadContext().execute(() -> check(raft, MemberIds.member(node)));
+        }
+    }
+
+    private void check(RaftContext raft, MemberId node) {
+        RaftMember leader = raft.getLeader();
+        if (raft.getRole() != RaftServer.Role.FOLLOWER
+                || leader == null
+                || !leader.memberId().equals(node)) {
+            return;
+        }
+        refused = node;
+        clock.giveUpLeader();
+        long term = raft.getTerm();
+        later(raft, TURN.multipliedBy(turn(raft, node)), () -> elect(raft, node, term, CHECKS));
+    }
+
+    /**
+     * Starts an election unless the leader is alive. Its last messages may arrive after the refused connection, so it
+     * counts as alive only if it keeps sending. If all its connections are closed, nothing more can arrive.
+     */
+    private void elect(RaftContext raft, MemberId node, long term, int checks) {
+        RaftMember leader = raft.getLeader();
+        boolean still =
+                raft.getTerm() == term && leader != null && leader.memberId().equals(node);
+        if (!still || raft.getRole() != RaftServer.Role.FOLLOWER) {
+            return;
+        }
+        long wait = abandoned.test(node) ? 0 : silence.toNanos() - clock.leaderSilence(timers.nanos());
+        if (wait <= 0) {
+            refused = node;
+            clock.giveUpLeader();
+            election.run();
+        } else if (checks > 0) {
+            later(raft, Duration.ofNanos(wait), () -> elect(raft, node, term, checks - 1));
+        }
+    }
+
+    private void later(RaftContext raft, Duration delay, Runnable task) {
+        timers.after(delay, () -> raft.getThreadContext().execute(task));
+    }
+
+    private static int turn(RaftContext raft, MemberId gone) {
+        List<MemberId> voters = raft.getCluster().getMembers().stream()
+                .filter(member -> member.getType() == RaftMember.Type.ACTIVE)
+                .map(RaftMember::memberId)
+                .filter(id -> !id.equals(gone))
+                .sorted((a, b) -> a.id().compareTo(b.id()))
+                .toList();
+        return Math.max(0, voters.indexOf(raft.getCluster().getMember().memberId()));
+    }
+}

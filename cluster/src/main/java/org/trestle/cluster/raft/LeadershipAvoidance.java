@@ -1,0 +1,61 @@
+package org.trestle.cluster.raft;
+
+import java.time.Duration;
+
+/**
+ * Keeps a node that is about to stop from leading unless no other node can. The node leaves the first elections to the
+ * others, and transfers leadership if it wins one anyway. Runs on the Raft thread, except for {@link #set}, which is
+ * thread-safe.
+ */
+final class LeadershipAvoidance {
+    /** A pre-vote that starts this long after the previous one belongs to a new election. */
+    private static final long NEW_ELECTION_GAP_NANOS = Duration.ofSeconds(2).toNanos();
+    /** Minimum interval between transfer attempts, which are futile if no other node can lead. */
+    private static final long TRANSFER_RETRY_NANOS = Duration.ofSeconds(10).toNanos();
+
+    private final long abstainNanos;
+    private volatile boolean on;
+    private long began;
+    private long last;
+    private boolean asked;
+    private boolean transferred;
+    private long transferredAt;
+
+    /** @param election the election timeout */
+    LeadershipAvoidance(Duration election) {
+        this.abstainNanos = election.multipliedBy(4).toNanos();
+    }
+
+    void set(boolean aside) {
+        on = aside;
+    }
+
+    boolean isOn() {
+        return on;
+    }
+
+    /** Notes that a leader was elected, so the next pre-vote belongs to a new election. */
+    void elected() {
+        asked = false;
+    }
+
+    /** Returns whether to suppress a pre-vote request, so that another node can win the election. */
+    boolean shouldSuppressPreVote(long now) {
+        if (!asked || now - last > NEW_ELECTION_GAP_NANOS) {
+            began = now;
+        }
+        asked = true;
+        last = now;
+        return on && now - began < abstainNanos;
+    }
+
+    /** Returns whether this node, which is the leader, should transfer leadership now. */
+    boolean shouldTransfer(long now) {
+        if (!on || (transferred && now - transferredAt < TRANSFER_RETRY_NANOS)) {
+            return false;
+        }
+        transferred = true;
+        transferredAt = now;
+        return true;
+    }
+}

@@ -1,0 +1,168 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.protocols.raft.protocol.TransferRequest;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Transfers leadership without an election timeout. The leader commits its entries, steps down, tells the voters that
+ * they may grant votes, and asks the most up-to-date voter to start an election. Runs on the Raft thread.
+ */
+final class LeadershipTransfer {
+    /** Message from the leader to the other voters: they may grant votes now. */
+    static final String RELEASE = "release";
+    /** Message from the leader to its successor: start an election now. */
+    static final String STAND = "stand";
+    /** Response of a successor that declines because it is draining. */
+    static final String ASIDE = "aside";
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private final RaftContext raft;
+    private final RaftLink link;
+    private final QuorumClock clock;
+    private final Timers timers;
+    private volatile long transferredTerm;
+    private final LeadershipAvoidance avoidance;
+
+    LeadershipTransfer(
+            RaftContext raft, RaftLink link, QuorumClock clock, Timers timers, LeadershipAvoidance avoidance) {
+        this.raft = raft;
+        this.link = link;
+        this.clock = clock;
+        this.timers = timers;
+        this.avoidance = avoidance;
+    }
+
+    /** Returns the last term in which this node transferred leadership, or 0 if it never did. Thread-safe. */
+    long transferredTerm() {
+        return transferredTerm;
+    }
+
+    CompletableFuture<Void> begin() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        raft.getThreadContext().execute(() -> transfer(done));
+        return done;
+    }
+
+    private void transfer(CompletableFuture<Void> done) {
+        if (raft.getRole() != RaftServer.Role.LEADER) {
+            done.complete(null);
+            return;
+        }
+        List<MemberId> voters = voters();
+        if (voters.isEmpty()) {
+            done.completeExceptionally(
+                    new ClusterUnavailableException("there is no other voting member to hand leadership to"));
+            return;
+        }
+        long term = raft.getTerm();
+        transferredTerm = term;
+        Timers.Timer timer = timers.after(TIMEOUT, () -> raft.getThreadContext().execute(() -> giveUp(term, done)));
+        TransferRequest request =
+                TransferRequest.builder().withMember(voters.get(0)).build();
+        raft.getRaftRole()
+                .onTransfer(request)
+                .whenCompleteAsync(
+                        (response, error) -> {
+                            timer.cancel();
+                            if (error == null && response.status() == RaftResponse.Status.OK) {
+                                release(done);
+                            } else {
+                                giveUp(term, done);
+                            }
+                        },
+                        raft.getThreadContext());
+    }
+
+    /**
+     * Steps down after a failed transfer. Atomix rejects all commands once a transfer has begun, so this node cannot
+     * remain leader.
+     */
+    private void giveUp(long term, CompletableFuture<Void> done) {
+        if (raft.getRole() == RaftServer.Role.LEADER && raft.getTerm() == term) {
+            raft.setLeader(null);
+            raft.transition(RaftServer.Role.FOLLOWER);
+        }
+        done.complete(null);
+    }
+
+    /** Returns the other voters, ordered by descending match index. */
+    private List<MemberId> voters() {
+        return raft
+                .getCluster()
+                .getActiveMemberStates(Comparator.comparingLong(RaftMemberContext::getMatchIndex)
+                        .reversed())
+                .stream()
+                .map(voter -> voter.getMember().memberId())
+                .toList();
+    }
+
+    private void release(CompletableFuture<Void> done) {
+        List<MemberId> voters = voters(); // sorted again, because all entries have been committed in the meantime
+        if (voters.isEmpty()) {
+            done.complete(null);
+            return;
+        }
+        clock.giveUpLeader();
+        CompletableFuture<?>[] notified = voters.stream()
+                .skip(1)
+                .map(voter -> link.request(voter, RELEASE).exceptionally(failure -> null))
+                .toArray(CompletableFuture[]::new);
+        CompletableFuture.allOf(notified).thenAccept(all -> askSuccessor(voters, 0, done));
+    }
+
+    /** Asks the voters in order until one starts an election. A voter that is about to stop declines. */
+    private void askSuccessor(List<MemberId> voters, int next, CompletableFuture<Void> done) {
+        if (next == voters.size()) {
+            done.complete(null);
+            return;
+        }
+        LOG.info("handing leadership over to node={}", voters.get(next).id());
+        link.request(voters.get(next), STAND).whenComplete((answer, failure) -> {
+            if (failure == null && !ASIDE.equals(answer.message())) {
+                done.complete(null);
+            } else {
+                askSuccessor(voters, next + 1, done);
+            }
+        });
+    }
+
+    /** Called on a follower when the leader allows it to grant votes. */
+    void onRelease(MemberId from, long term) {
+        if (isLeader(from, term)) {
+            clock.giveUpLeader();
+        }
+    }
+
+    /** Called on the successor when the leader has stepped down in its favor. Returns the response. */
+    String onElectionRequest(MemberId from, long term) {
+        if (isLeader(from, term) && raft.getRole() == RaftServer.Role.FOLLOWER) {
+            clock.giveUpLeader();
+            if (avoidance.isOn()) {
+                return ASIDE;
+            }
+            raft.setLeader(null);
+            raft.transition(RaftServer.Role.CANDIDATE);
+        }
+        return "";
+    }
+
+    private boolean isLeader(MemberId from, long term) {
+        RaftMember leader = raft.getLeader();
+        return leader != null && leader.memberId().equals(from) && raft.getTerm() == term;
+    }
+}

@@ -1,0 +1,208 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * Lightweight heartbeats for a leader with no entries to replicate. The heartbeat and its response are one-way
+ * messages, handled on the event loop that reads them, whereas an Atomix request wakes three threads on each node. A
+ * member that lacks entries or does not respond gets a full Atomix heartbeat. So does every member occasionally, to
+ * keep Atomix's bookkeeping current.
+ */
+final class LightweightHeartbeats {
+    private static final String BEAT = "beat";
+    static final String ANSWER = "beating";
+    /** Every this many rounds, each member gets a full Atomix heartbeat. */
+    private static final int FULL_HEARTBEAT_EVERY = 30;
+    /**
+     * The idle interval is used only after this many election timeouts without problems, because late pre-vote
+     * responses restart Atomix's timers.
+     */
+    private static final int STABLE_TIMEOUTS = 10;
+    /** The last field of a response. It signals that this member honors the idle interval that the leader announces. */
+    private static final long SUPPORTS_IDLE_DELAY = 1;
+    /** A member that has missed this many heartbeats gets a full Atomix heartbeat. */
+    private static final int MAX_MISSED = 2;
+
+    private final RaftContext raft;
+    private final PeerTransport transport;
+    private final Timers timers;
+    private final RaftLink link;
+    private final QuorumClock clock;
+    private final long intervalNanos;
+    /** For each member, the send time of the latest lightweight heartbeat that it has answered. */
+    private final Map<NodeId, Long> answers = new ConcurrentHashMap<>();
+    /** The members that honor the idle interval. */
+    private final Set<NodeId> idleCapable = ConcurrentHashMap.newKeySet();
+
+    private final BooleanSupplier idle;
+    private final long idleDelayNanos;
+    private final long stableNanos;
+    /** The last time that a client was connected or a member was not responding normally. */
+    private volatile long lastActive;
+    /** The extra delay that preceded this round, in nanoseconds. */
+    private long before;
+    /** The extra delay before the next round, in nanoseconds. */
+    private long next;
+
+    private int beats;
+
+    /** Handles a heartbeat on a follower. Called on an event loop. */
+    @FunctionalInterface
+    interface HeartbeatListener {
+        void leader(long term, long commit, long quorumAge, long idleDelay);
+    }
+
+    /**
+     * @param tuning supplies the heartbeat interval
+     * @param idle whether no client is connected to any node
+     */
+    LightweightHeartbeats(
+            RaftContext raft,
+            PeerTransport transport,
+            Timers timers,
+            RaftLink link,
+            QuorumClock clock,
+            LogTuning tuning,
+            BooleanSupplier idle) {
+        this.raft = raft;
+        this.transport = transport;
+        this.timers = timers;
+        this.link = link;
+        this.clock = clock;
+        this.intervalNanos = tuning.heartbeatInterval().toNanos();
+        this.idleDelayNanos = tuning.idleDelay().toNanos();
+        this.stableNanos = tuning.election().multipliedBy(STABLE_TIMEOUTS).toNanos();
+        this.idle = idle;
+    }
+
+    void receive(HeartbeatListener heard) {
+        transport.onMessage(BEAT, (from, body) -> {
+            if (body.readableBytes() < 4 * Long.BYTES) {
+                return;
+            }
+            long term = body.readLong();
+            long commit = body.readLong();
+            long age = body.readLong();
+            long sent = body.readLong();
+            if (follows(from, term)) {
+                heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
+                transport.send(
+                        from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
+            } // otherwise the sender falls back to a full heartbeat, whose response tells it why
+        });
+        transport.onMessage(ANSWER, (from, body) -> {
+            if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
+                long sent = Math.min(body.readLong(), timers.nanos());
+                answers.merge(from, sent, Math::max);
+                clock.acknowledged(MemberIds.member(from), sent);
+                if (body.isReadable()) {
+                    idleCapable.add(from);
+                } else {
+                    idleCapable.remove(from);
+                }
+            }
+        });
+    }
+
+    private static ByteBuf message(int numbers) {
+        return Unpooled.buffer(numbers * Long.BYTES);
+    }
+
+    /**
+     * Returns whether this node is a follower of the sender. A former leader may know its successor and the new term
+     * and still have the leader role, until an Atomix request makes it a follower.
+     */
+    private boolean follows(NodeId from, long term) {
+        RaftMember leader = raft.getLeader();
+        return raft.getRole() == RaftServer.Role.FOLLOWER
+                && leader != null
+                && leader.memberId().equals(MemberIds.member(from))
+                && raft.getTerm() == term;
+    }
+
+    private boolean leads() {
+        return raft.getRole() == RaftServer.Role.LEADER;
+    }
+
+    /**
+     * Starts a heartbeat round. The same thread then calls {@link #send} for each member.
+     *
+     * @return the extra delay before the next round, in nanoseconds
+     */
+    long round() {
+        beats++;
+        before = next;
+        long now = timers.nanos();
+        boolean still = idle.getAsBoolean()
+                && raft.getCluster().getRemoteMemberStates().stream()
+                        .allMatch(member -> idleCapable.contains(node(member))
+                                && member.getFailureCount() == 0
+                                && !overdue(answers.get(node(member)), now));
+        if (!still) {
+            lastActive = now;
+        }
+        next = now - lastActive >= stableNanos ? idleDelayNanos : 0;
+        clock.leaderAnnouncedDelay(now, next);
+        return next;
+    }
+
+    private static NodeId node(RaftMemberContext member) {
+        return MemberIds.node(member.getMember().memberId());
+    }
+
+    private boolean overdue(@Nullable Long answered, long now) {
+        return answered == null || now - answered > (MAX_MISSED + 1) * intervalNanos + before;
+    }
+
+    /** Sends a lightweight heartbeat. Returns false if the member also needs a full Atomix heartbeat. */
+    boolean send(RaftMemberContext member) {
+        NodeId node = node(member);
+        long now = timers.nanos();
+        transport.send(
+                node,
+                BEAT,
+                message(5)
+                        .writeLong(raft.getTerm())
+                        .writeLong(raft.getCommitIndex())
+                        .writeLong(link.quorumAge(raft, member.getMember().memberId()))
+                        .writeLong(now)
+                        .writeLong(next));
+        Long answered = answers.get(node);
+        if (answered == null || overdue(answered, now) || beats % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
+            return false;
+        }
+        // Atomix steps down if it records no responses for a while.
+        member.setResponseTime(
+                System.currentTimeMillis() - Duration.ofNanos(now - answered).toMillis());
+        return true;
+    }
+
+    private boolean isBehind(RaftMemberContext member) {
+        return member.getFailureCount() > 0
+                || member.getConfigTerm() < raft.getTerm()
+                || member.getConfigIndex()
+                        < raft.getCluster().getConfiguration().index()
+                || member.getMatchIndex() < raft.getLogWriter().getLastIndex();
+    }
+
+    /** Discards earlier responses when this node becomes leader. */
+    void lead() {
+        answers.clear();
+        lastActive = timers.nanos();
+    }
+}

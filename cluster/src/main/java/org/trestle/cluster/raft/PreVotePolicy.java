@@ -1,0 +1,174 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.PollRequest;
+import io.atomix.protocols.raft.protocol.PollResponse;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.protocols.raft.protocol.VoteRequest;
+import io.atomix.protocols.raft.protocol.VoteResponse;
+import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
+import io.atomix.storage.journal.Indexed;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Decides whether to grant pre-votes and votes. They are refused while there is a healthy leader, so that a returning
+ * node cannot depose it. Runs on the Raft thread.
+ */
+final class PreVotePolicy {
+    /** Interval at which a deferred pre-vote is evaluated again. */
+    private static final Duration RECHECK_INTERVAL = Duration.ofMillis(10);
+
+    private final RaftContext raft;
+    private final RaftSafetyGuards guards;
+    private final QuorumClock clock;
+    private final Timers timers;
+    /**
+     * A leader that refuses connections counts as silent after this time, when its next heartbeat is overdue, instead
+     * of after a full election timeout.
+     */
+    private final Duration overdueAfter;
+
+    private final Predicate<MemberId> abandoned;
+
+    /** Until this time, candidates with a later turn wait for the election that this node has started. */
+    private long candidacyUntil;
+
+    PreVotePolicy(
+            RaftContext raft,
+            RaftSafetyGuards guards,
+            QuorumClock clock,
+            Timers timers,
+            Predicate<MemberId> abandoned,
+            LogTuning tuning) {
+        this.raft = raft;
+        this.guards = guards;
+        this.clock = clock;
+        this.timers = timers;
+        this.overdueAfter = tuning.heartbeatOverdue();
+        this.abandoned = abandoned;
+        this.candidacyUntil = timers.nanos();
+    }
+
+    /** Notes that this node starts an election in its {@linkplain LeaderLossDetector turn}. */
+    void beginCandidacy() {
+        candidacyUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
+    }
+
+    CompletableFuture<PollResponse> poll(PollRequest request, boolean leaderRefused) {
+        if (!isMember(request.candidate())) {
+            return CompletableFuture.completedFuture(refusePoll());
+        }
+        if (hasLaterTurn(request)) {
+            CompletableFuture<PollResponse> later = new CompletableFuture<>();
+            recheckLater(() -> poll(request, leaderRefused).thenAccept(later::complete));
+            return later;
+        }
+        long timeoutNanos = (leaderRefused ? overdueAfter : raft.getElectionTimeout()).toNanos();
+        if (silence() >= timeoutNanos || isLeaderGone()) {
+            return delegatePreVote(request);
+        }
+        if (!leaderRefused) {
+            return CompletableFuture.completedFuture(refusePoll());
+        }
+        // The leader refuses connections from the candidate. Wait for this node's next heartbeat to confirm that it is
+        // gone.
+        CompletableFuture<PollResponse> later = new CompletableFuture<>();
+        await(request, timeoutNanos, timers.nanos() + timeoutNanos, later);
+        return later;
+    }
+
+    /**
+     * Returns whether the candidate has a later turn but started its pre-vote before it received this node's, as
+     * happens on a busy host. If they granted each other's pre-votes, they would split the vote. A candidate with a
+     * longer log is not delayed, because it would not vote for this node.
+     */
+    private boolean hasLaterTurn(PollRequest request) {
+        Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
+        return timers.nanos() - candidacyUntil < 0
+                && raft.getLeader() == null
+                && request.candidate()
+                                .id()
+                                .compareTo(
+                                        raft.getCluster().getMember().memberId().id())
+                        > 0
+                && last != null
+                && request.lastLogTerm() <= last.entry().term()
+                && request.lastLogIndex() <= last.index();
+    }
+
+    private void recheckLater(Runnable task) {
+        timers.after(RECHECK_INTERVAL, () -> raft.getThreadContext().execute(task));
+    }
+
+    /**
+     * Defers the response until the leader has been silent long enough, this node has detected its loss, or {@code end}
+     * is reached.
+     */
+    private void await(PollRequest request, long timeoutNanos, long end, CompletableFuture<PollResponse> later) {
+        if (silence() >= timeoutNanos || isLeaderGone()) {
+            delegatePreVote(request).thenAccept(later::complete);
+        } else if (timers.nanos() - end >= 0) {
+            later.complete(refusePoll());
+        } else {
+            recheckLater(() -> await(request, timeoutNanos, end, later));
+        }
+    }
+
+    private CompletableFuture<PollResponse> delegatePreVote(PollRequest request) {
+        clock.giveUpLeader(); // so that the vote that follows is not refused
+        return raft.getRaftRole().onPoll(request);
+    }
+
+    CompletableFuture<VoteResponse> vote(VoteRequest request) {
+        boolean led = silence() < raft.getElectionTimeout().toNanos();
+        if (led
+                || !isMember(request.candidate())
+                || !guards.mayVote(request.term(), request.candidate(), request.lastLogIndex())) {
+            return CompletableFuture.completedFuture(VoteResponse.builder()
+                    .withStatus(RaftResponse.Status.OK)
+                    .withTerm(raft.getTerm())
+                    .withVoted(false)
+                    .build());
+        }
+        return raft.getRaftRole().onVote(request).thenApply(response -> {
+            if (response.voted()) {
+                guards.voted(request.term(), request.candidate());
+            }
+            return response;
+        });
+    }
+
+    private boolean isLeaderGone() {
+        RaftMember leader = raft.getLeader();
+        return raft.getRole() == RaftServer.Role.FOLLOWER && leader != null && abandoned.test(leader.memberId());
+    }
+
+    /** Returns the time since this node last knew of a leader with a quorum. */
+    private long silence() {
+        long now = timers.nanos();
+        if (raft.getRole() == RaftServer.Role.LEADER) {
+            MemberId self = raft.getCluster().getMember().memberId();
+            return now - clock.asLeader(self, raft.getCluster().getMembers(), now);
+        }
+        return clock.leaderLags(now, raft.getElectionTimeout()) ? Long.MAX_VALUE : clock.leaderSilence(now);
+    }
+
+    private boolean isMember(MemberId candidate) {
+        return raft.getCluster().getMemberState(candidate) != null;
+    }
+
+    private PollResponse refusePoll() {
+        return PollResponse.builder()
+                .withStatus(RaftResponse.Status.OK)
+                .withTerm(raft.getTerm())
+                .withAccepted(false)
+                .build();
+    }
+}

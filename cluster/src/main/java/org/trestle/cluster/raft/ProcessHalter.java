@@ -1,0 +1,12 @@
+package org.trestle.cluster.raft;
+
+/** Stops the process immediately, because continuing would endanger acknowledged data. The caller logs the reason. */
+@FunctionalInterface
+interface ProcessHalter {
+
+    /** Stops the process without running shutdown hooks. Only test doubles return. */
+    void halt(String reason);
+
+    /** The production implementation. The exit code tells a supervisor that the stop was deliberate. */
+    ProcessHalter PROCESS = reason -> Runtime.getRuntime().halt(3);
+}

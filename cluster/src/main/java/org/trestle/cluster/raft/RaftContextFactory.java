@@ -1,0 +1,93 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
+import io.atomix.protocols.raft.protocol.RaftServerProtocol;
+import io.atomix.protocols.raft.storage.RaftStorage;
+import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
+import io.atomix.storage.StorageLevel;
+import io.atomix.utils.concurrent.SingleThreadContext;
+import io.atomix.utils.concurrent.ThreadContext;
+import io.atomix.utils.concurrent.ThreadContextFactory;
+import io.atomix.utils.concurrent.ThreadModel;
+import java.lang.reflect.Field;
+import java.nio.file.Path;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.log.LogException;
+
+/**
+ * Opens Atomix on a verified directory. The log uses plain files, which are flushed before any entry counts as
+ * committed.
+ */
+final class RaftContextFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftContextFactory.class);
+
+    private RaftContextFactory() {}
+
+    /**
+     * Removes cancelled timers from the executor. Each heartbeat replaces a timer, and the cancelled ones would
+     * otherwise still wake the thread.
+     */
+    private static void forgetCancelled(ThreadContext thread) throws ReflectiveOperationException {
+        if (thread instanceof SingleThreadContext) {
+            Field executor = SingleThreadContext.class.getDeclaredField("executor");
+            executor.setAccessible(true);
+            ((ScheduledThreadPoolExecutor) executor.get(thread)).setRemoveOnCancelPolicy(true);
+        }
+    }
+
+    static RaftContext context(
+            AtomixLog.Settings setting, MemberId self, RaftServerProtocol net, MachineType type, Runnable committed)
+            throws LogException {
+        Path path = setting.directory().path();
+        AtomixEngine.Options options = setting.options();
+        try {
+            RaftStorage storage = RaftStorage.builder()
+                    .withPrefix(LogDirectory.PREFIX)
+                    .withDirectory(path.toFile())
+                    .withStorageLevel(StorageLevel.DISK)
+                    .withNamespace(RaftNamespaces.RAFT_STORAGE)
+                    .withMaxSegmentSize(options.segmentBytes())
+                    .withMaxEntrySize(options.entryBytes())
+                    .withDynamicCompaction(false)
+                    .withFreeDiskBuffer(0.001)
+                    .build();
+            SnapshotFiles snapshots = new SnapshotFiles(storage, type.machine());
+            ThreadContextFactory sessions =
+                    ThreadModel.SHARED_THREAD_POOL.factory("raft-sessions-" + self.id() + "-%d", 1, LOG);
+            RaftContext context =
+                    new RaftContext(self.id(), self, new NoGossipMembership(self), net, storage, type, sessions, true) {
+                        @Override
+                        public SnapshotStore getSnapshotStore() {
+                            return snapshots;
+                        }
+
+                        @Override
+                        public long setCommitIndex(long index) {
+                            if (index > getCommitIndex()) {
+                                getLogWriter().flush(); // a leader counts its own log towards the quorum
+                            }
+                            long before = super.setCommitIndex(index);
+                            if (index > before) {
+                                committed.run();
+                            }
+                            return before;
+                        }
+                    };
+            CachingRaftLog.set(context, options.halt());
+            ApplyThrottle.set(context, sessions);
+            forgetCancelled(context.getThreadContext());
+            context.setElectionTimeout(setting.tuning().election());
+            context.setHeartbeatInterval(setting.tuning().heartbeat());
+            context.setSessionTimeout(options.session());
+            return context;
+        } catch (ReflectiveOperationException otherVersion) {
+            throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
+        } catch (RuntimeException failure) {
+            throw new LogException("the log in " + path + " cannot be opened: " + failure, failure);
+        }
+    }
+}

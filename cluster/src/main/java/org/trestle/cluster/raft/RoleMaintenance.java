@@ -1,0 +1,29 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.impl.RaftContext;
+import java.time.Duration;
+import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.time.Timers;
+
+/** The periodic tasks that Atomix's roles omit and that require reflection. Runs on the Raft thread. */
+record RoleMaintenance(ElectionTimer election, HeartbeatScheduler heartbeats, CommitAdvancer commits) {
+
+    static RoleMaintenance of(
+            RaftContext raft, QuorumClock clock, Timers timers, LightweightHeartbeats quiet, Duration silence)
+            throws LogException {
+        try {
+            return new RoleMaintenance(
+                    new ElectionTimer(raft, clock, timers),
+                    new HeartbeatScheduler(raft, quiet, timers, silence),
+                    new CommitAdvancer(raft));
+        } catch (ReflectiveOperationException otherVersion) {
+            throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
+        }
+    }
+
+    void run() {
+        election.ensureRunning();
+        heartbeats.ensureRunning();
+        commits.advance();
+    }
+}

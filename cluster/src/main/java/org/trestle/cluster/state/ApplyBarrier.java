@@ -1,0 +1,25 @@
+package org.trestle.cluster.state;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.NodeId;
+
+/** Waits until the other nodes have applied the log up to a given index. */
+@FunctionalInterface
+public interface ApplyBarrier {
+
+    /**
+     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for the previous owner of a claim if it is unreachable. Until that
+     * node stops serving, there would be two owners.
+     */
+    default CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
+        return awaitAppliedEverywhere(index);
+    }
+
+    /**
+     * Completes when this node and every other reachable member have applied the entry at {@code index} and notified
+     * their listeners. The implementation decides how long to wait for an unreachable member: waiting until it is
+     * declared lost guarantees that two nodes never serve one JID, while a shorter wait completes logins sooner. Fails
+     * with {@link org.trestle.cluster.api.ClusterUnavailableException} if this node loses quorum in the meantime.
+     */
+    CompletionStage<Void> awaitAppliedEverywhere(long index);
+}

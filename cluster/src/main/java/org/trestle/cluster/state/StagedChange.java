@@ -1,0 +1,102 @@
+package org.trestle.cluster.state;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+
+/**
+ * Applies a change that is too large for one log entry. Its pieces, each an encoded change, are stored as rows of a
+ * staging table until one entry applies them all. Readers see the whole change or none of it.
+ */
+final class StagedChange {
+    /** The leading dot marks a table whose loss would not matter to an operator. */
+    static final String TABLE = ".staged";
+
+    /** Size of one staging row. A piece is split, because the encoding of one large row exceeds the row limit. */
+    private static final int PART_BYTES = StateLimits.VALUE_BYTES / 2;
+
+    private StagedChange() {}
+
+    /** Returns the changes that stage a piece. They must be committed in order. */
+    static List<Change> put(String name, int number, Change piece) {
+        TableView.checkDistinct(piece);
+        byte[] encoded = CommandCodec.encode(new Command.Write(piece));
+        List<Change> parts = new ArrayList<>();
+        for (int from = 0; from < encoded.length; from += PART_BYTES) {
+            String key = String.format(Locale.ROOT, "%s/%08d/%d", name, number, parts.size());
+            byte[] part = Arrays.copyOfRange(encoded, from, Math.min(from + PART_BYTES, encoded.length));
+            parts.add(Change.of().put(TABLE, key, part).build());
+        }
+        return parts;
+    }
+
+    /** Returns the parts of each piece of a change, in order. */
+    private static List<List<byte[]>> pieces(String name, SortedRows rows) {
+        List<List<byte[]>> pieces = new ArrayList<>();
+        for (Row row : rows.list(name + "/")) {
+            if (row.key().endsWith("/0")) {
+                pieces.add(new ArrayList<>());
+            }
+            pieces.get(pieces.size() - 1).add(row.value());
+        }
+        return pieces;
+    }
+
+    /**
+     * Applies the staged change and clears the whole staging table, including pieces left by a node that stopped
+     * midway.
+     */
+    static Reply apply(long index, Command.WriteStaged staged, TableView tables) {
+        SortedRows rows = tables.table(TABLE);
+        List<List<byte[]>> pieces = pieces(staged.name(), rows);
+        Change.Builder clearing = Change.of();
+        rows.each(row -> clearing.delete(TABLE, row.key()));
+        Reply cleared = tables.apply(index, clearing.build());
+        if (cleared.status() != Reply.Status.APPLIED || pieces.size() != staged.pieces()) {
+            return new Reply(Reply.Status.CONFLICT, index, TABLE + "/" + staged.name());
+        }
+        try {
+            return tables.apply(index, new PieceIterator(pieces));
+        } catch (UncheckedIOException damaged) {
+            return new Reply(
+                    Reply.Status.REJECTED, index, "malformed piece of a staged change: " + damaged.getMessage());
+        }
+    }
+
+    /** Releases each piece after decoding it, so that the change is not in memory twice. */
+    private static final class PieceIterator implements Iterator<Change> {
+        private final Deque<List<byte[]>> left;
+
+        PieceIterator(List<List<byte[]>> pieces) {
+            left = new ArrayDeque<>(pieces);
+            pieces.clear();
+        }
+
+        @Override
+        public boolean hasNext() {
+            return !left.isEmpty();
+        }
+
+        @Override
+        public Change next() {
+            ByteArrayOutputStream piece = new ByteArrayOutputStream();
+            left.remove().forEach(piece::writeBytes);
+            try {
+                return CommandCodec.decode(piece.toByteArray()) instanceof Command.Write write
+                        ? write.change()
+                        : Change.of().build();
+            } catch (IOException damaged) {
+                throw new UncheckedIOException(damaged);
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package org.trestle.cluster.state;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StandbyAssignment;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * Chooses a node's standby: the next member in ID order that is up and accepts replicas. The choice is kept as long as
+ * that member qualifies. The state machine reads the rows written here when a node's epoch ends, so all nodes decide
+ * alike. No standby is chosen while any member is below {@link FeatureLevel#STANDBY}.
+ */
+public final class StandbySelector implements StandbyAssignment {
+    private static final String PREFIX = "heir/";
+
+    private final ClusterState state;
+    private final Tables tables;
+    private final Supplier<NodeId> self;
+    private final Listeners<Consumer<@Nullable Standby>> listeners = new Listeners<>();
+    private final Object choosing = new Object();
+    private @Nullable Standby standby;
+
+    public StandbySelector(ClusterState state, Tables tables, Supplier<NodeId> self) {
+        this.state = state;
+        this.tables = tables;
+        this.self = self;
+        state.onNodes(new NodeListener() {
+            @Override
+            public void up(MemberRecord member, long epoch) {
+                choose();
+            }
+
+            @Override
+            public void lost(MemberRecord member, long index) {
+                choose();
+            }
+
+            @Override
+            public void gone(NodeId node) {
+                choose();
+            }
+        });
+        state.watch(StateBudget.TABLE, (before, after) -> choose());
+    }
+
+    static String key(NodeId node) {
+        return PREFIX + node;
+    }
+
+    static String acceptsReplicasKey(NodeId node) {
+        return "willing/" + node;
+    }
+
+    /** Parses a standby row. Returns null if there is no standby. */
+    static @Nullable Standby read(@Nullable Row row) {
+        String[] fields =
+                row == null ? new String[0] : new String(row.value(), StandardCharsets.US_ASCII).split(" ", -1);
+        return fields.length == 2 && fields[0].matches("[0-9a-f]{16}") && fields[1].matches("[0-9]{1,18}")
+                ? new Standby(new NodeId(fields[0]), Long.parseLong(fields[1]))
+                : null;
+    }
+
+    private void choose() {
+        synchronized (choosing) {
+            Standby next = next();
+            if (!Objects.equals(next, standby)) {
+                standby = next;
+                listeners.notifyEach(listener -> listener.accept(next));
+            }
+        }
+    }
+
+    private @Nullable Standby next() {
+        NodeId own = self.get();
+        NodeEpochs epochs = state.epochs();
+        if (state.level() < FeatureLevel.STANDBY || !epochs.up(own)) {
+            return null;
+        }
+        Standby present = standby;
+        if (present != null && acceptsReplicas(present.node()) && epochs.epoch(present.node()) == present.epoch()) {
+            return present;
+        }
+        List<NodeId> others = new ArrayList<>();
+        for (MemberRecord member : state.members()) {
+            if (acceptsReplicas(member.id()) && !member.id().equals(own)) {
+                others.add(member.id());
+            }
+        }
+        others.sort(null);
+        return others.stream()
+                .filter(other -> other.compareTo(own) > 0)
+                .findFirst()
+                .or(() -> others.stream().findFirst())
+                .map(this::present)
+                .orElse(null);
+    }
+
+    /** Members of earlier releases do not announce that they accept replicas, and are assumed to. */
+    private boolean acceptsReplicas(NodeId node) {
+        SortedRows rows = state.tables().table(StateBudget.TABLE);
+        return state.epochs().up(node)
+                && (FeatureLevel.of(rows.get(FeatureLevel.key(node))) < Cluster.LEVEL_DURABLE_STANDBY
+                        || present(node).equals(read(rows.get(acceptsReplicasKey(node)))));
+    }
+
+    private Standby present(NodeId node) {
+        return new Standby(node, state.epochs().epoch(node));
+    }
+
+    @Override
+    public Subscription onStandbyChange(Consumer<@Nullable Standby> listener) {
+        synchronized (choosing) {
+            listener.accept(standby);
+            return listeners.add(listener);
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> confirmStandby(Standby known) {
+        return commit(Change.of().put(StateBudget.TABLE, key(self.get()), row(known)));
+    }
+
+    @Override
+    public CompletionStage<Void> setAcceptsReplicas(boolean now) {
+        Standby own = present(self.get());
+        if (now) {
+            return commit(Change.of().put(StateBudget.TABLE, acceptsReplicasKey(own.node()), row(own)));
+        }
+        Change.Builder change = Change.of().delete(StateBudget.TABLE, acceptsReplicasKey(own.node()));
+        for (Row each : tables.rows(StateBudget.TABLE, PREFIX)) {
+            if (own.equals(read(each))) {
+                change.delete(StateBudget.TABLE, each.key());
+            }
+        }
+        return commit(change);
+    }
+
+    @Override
+    public boolean isDispensable() {
+        NodeId own = self.get();
+        List<NodeId> candidates = state.members().stream()
+                .map(MemberRecord::id)
+                .filter(node -> !node.equals(own) && acceptsReplicas(node))
+                .toList();
+        if (state.level() < FeatureLevel.STANDBY || candidates.isEmpty()) {
+            return true;
+        }
+        return hasStandby(own, candidates)
+                && (candidates.size() == 1 || candidates.stream().allMatch(node -> hasStandby(node, candidates)));
+    }
+
+    private boolean hasStandby(NodeId node, List<NodeId> among) {
+        Standby standby = read(state.tables().table(StateBudget.TABLE).get(key(node)));
+        return standby != null && among.contains(standby.node()) && standby.equals(present(standby.node()));
+    }
+
+    private static byte[] row(Standby standby) {
+        return (standby.node() + " " + standby.epoch()).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private CompletionStage<Void> commit(Change.Builder change) {
+        return tables.commit(change.build()).thenAccept(done -> {});
+    }
+}

@@ -1,0 +1,98 @@
+package org.trestle.cluster.state;
+
+import org.trestle.cluster.budget.Resource;
+
+/**
+ * A kind of content in the replicated state, and the part of the state budget that it may use. The kinds that peers can
+ * fill stop growing first, so that space remains for operators. These numbers decide what the state machine accepts, so
+ * changing them requires a new feature level.
+ */
+enum StateShare {
+    MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
+    BELONGINGS(
+            Resource.STATE_ACCOUNT_DATA,
+            "rosters, block lists and other account data",
+            50,
+            80,
+            0,
+            "\"xmpp user del\" removes a user and all their data"),
+    SESSIONS(
+            Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "space is freed when sessions end"),
+    ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
+    SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
+    /** Exists from feature level 5. At lower levels rooms are charged to {@link #SETTINGS}. */
+    ROOMS(Resource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
+
+    private static final String OF_ACCOUNT = "of-account.";
+    private static final String OF_ROOM = "of-room.";
+    private static final String OFFLINE = OF_ACCOUNT + "offline";
+    private static final String OFFLINE_CLAIMS = OF_ACCOUNT + "offline-taker";
+    private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
+    private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
+
+    final Resource resource;
+    final String label;
+    /** The percentage of the budget that this kind may use at most. */
+    final int maxPercent;
+    /** Beyond its guarantee, this kind grows only while the whole state uses less than this percentage. */
+    final int totalPercent;
+    /** The percentage of the budget that this kind may use regardless of the others. */
+    final int guaranteedPercent;
+
+    final String remedy;
+
+    StateShare(
+            Resource resource, String label, int maxPercent, int totalPercent, int guaranteedPercent, String remedy) {
+        this.resource = resource;
+        this.label = label;
+        this.maxPercent = maxPercent;
+        this.totalPercent = totalPercent;
+        this.guaranteedPercent = guaranteedPercent;
+        this.remedy = remedy;
+    }
+
+    /** Returns the share of a table from feature level 5. No table that peers can fill belongs to the settings. */
+    static StateShare of(String table) {
+        return switch (table) {
+            case "rooms", "room-occupants", "room-events" -> ROOMS;
+            case OFFLINE_CLAIMS -> MESSAGES;
+            case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
+            default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
+        };
+    }
+
+    /** Returns the share of a table as members with a feature level below 5 compute it. */
+    static StateShare belowLevel5(String table) {
+        return switch (table) {
+            case OFFLINE -> MESSAGES;
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS -> SETTINGS;
+            // A staged change consists almost entirely of accounts.
+            case "users", StagedChange.TABLE -> ACCOUNTS;
+            default -> table.startsWith(OF_ACCOUNT) ? BELONGINGS : SETTINGS;
+        };
+    }
+
+    /**
+     * Returns whether writes to a table are counted but never refused from feature level 5. These tables have at most one
+     * small row per account, and are needed to deliver messages, to change a password, and to disable or delete an account.
+     */
+    static boolean isAlwaysAdmitted(String table) {
+        return switch (table) {
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> true;
+            default -> false;
+        };
+    }
+
+    /** Returns whether the rows of this kind are also charged to the account that their keys begin with. */
+    boolean isPerAccount() {
+        return this == MESSAGES || this == BELONGINGS;
+    }
+
+    /**
+     * Returns whether rooms count towards the total that limits this kind. They do not for the kinds that logins and
+     * operators' commands write, so that full rooms cannot make those fail.
+     */
+    boolean yieldsToRooms() {
+        return this == MESSAGES || this == ROOMS;
+    }
+}

@@ -1,0 +1,312 @@
+package org.trestle.cluster.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * An inbound connection from another node. It authenticates the peer, checks that it is in the address book, and reads
+ * the link's role from the greeting. Afterwards it accepts only requests or only one-way messages, depending on that
+ * role.
+ */
+final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSink {
+    private static final Logger LOG = LoggerFactory.getLogger(InboundLink.class);
+
+    private final LinkContext context;
+    private final InboundConnections accepted;
+    private final PeerTls tls;
+    private final FrameDecoder decoder = new FrameDecoder(Frames.MAX_HELLO_BYTES, this);
+    private final CloseClassifier ending = new CloseClassifier();
+    private @Nullable ChannelHandlerContext channel;
+    private @Nullable Peer peer;
+    private @Nullable FrameWriter outbox;
+    private @Nullable LinkRole role;
+    private Timers.@Nullable Timer deadline;
+    private boolean helloSeen;
+    private boolean counted;
+    private int answering;
+
+    InboundLink(LinkContext context, InboundConnections accepted) {
+        this.context = context;
+        this.accepted = accepted;
+        this.tls = context.tls();
+    }
+
+    PeerTls tls() {
+        return tls;
+    }
+
+    FrameDecoder decoder() {
+        return decoder;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        channel = ctx;
+        deadline = context.timers.after(
+                context.limits.handshakeTime(), () -> ctx.executor().execute(this::onHandshakeTimeout));
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        cancelDeadline();
+    }
+
+    private void onHandshakeTimeout() {
+        if (role == null) {
+            reject(TransportMeters.Reason.HANDSHAKE);
+        }
+    }
+
+    private void cancelDeadline() {
+        if (deadline != null) {
+            deadline.cancel();
+            deadline = null;
+        }
+    }
+
+    private void reject(TransportMeters.Reason reason) {
+        context.meters.rejected(reason);
+        ChannelHandlerContext open = channel;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (ending.event(event)) {
+            ctx.close();
+        }
+        if (event instanceof SslHandshakeCompletionEvent handshake) {
+            if (handshake.isSuccess()) {
+                onHandshake(ctx);
+            } else {
+                LOG.debug("peer={} handshake failed: {}", ctx.channel().remoteAddress(), handshake.cause());
+                reject(TransportMeters.Reason.HANDSHAKE);
+            }
+        }
+    }
+
+    private void onHandshake(ChannelHandlerContext ctx) {
+        NodeId node;
+        try {
+            node = tls.peer(ctx.pipeline().get(SslHandler.class).engine().getSession(), false);
+        } catch (CertificateException untrusted) {
+            reject(TransportMeters.Reason.STRANGER);
+            return;
+        }
+        Peer known = context.peer(node);
+        if (known == null) {
+            LOG.debug(
+                    "node={} address={} is not a member; closed",
+                    node,
+                    ctx.channel().remoteAddress());
+            reject(TransportMeters.Reason.NOT_A_MEMBER);
+            return;
+        }
+        peer = known;
+        outbox = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
+        accepted.authenticated(node, ctx.channel());
+        if (context.peer(node) == null) {
+            ctx.close(); // the peer was removed concurrently
+        }
+    }
+
+    @Override
+    public void bytesReceived() {
+        Peer known = peer;
+        if (known != null) {
+            known.lastHeard().set(context.timers.nanos());
+        }
+    }
+
+    @Override
+    public void frame(FrameKind kind, String subject, long id, ByteBuf body) {
+        Peer known = peer;
+        FrameWriter out = outbox;
+        if (known == null || out == null) {
+            malformed("a frame before the handshake");
+        } else if (!helloSeen && kind == FrameKind.HELLO && body.readableBytes() >= 2) {
+            int newest = body.readUnsignedByte();
+            int code = body.readUnsignedByte();
+            int oldest = body.isReadable() ? body.readUnsignedByte() : newest;
+            boolean control = body.isReadable() && body.readUnsignedByte() == Frames.CONTROL_LINK;
+            joinPlane(control, () -> onGreeting(known, newest, oldest, code, out));
+        } else if (role == LinkRole.TELLS && kind == FrameKind.TELL) {
+            dispatchMessage(known.node(), subject, body);
+        } else if (role == LinkRole.REQUESTS && kind == FrameKind.REQUEST) {
+            dispatchRequest(known.node(), subject, id, ByteBufUtil.getBytes(body), out);
+        } else {
+            malformed("a frame of kind " + kind + ", which is not allowed on this link");
+        }
+    }
+
+    /** Continues on a loop of the link's plane. The peer sends nothing until its greeting is answered there. */
+    private void joinPlane(boolean control, Runnable answer) {
+        helloSeen = true;
+        ControlThreads threads = context.threads;
+        ChannelHandlerContext open = channel;
+        if (threads == null || open == null) {
+            answer.run();
+            return;
+        }
+        cancelDeadline();
+        LinkHandOff.move(open.channel(), control ? threads.control() : context.group.next(), () -> {
+            if (open.channel().isActive()) {
+                answer.run();
+            }
+        });
+    }
+
+    private void onGreeting(Peer known, int newest, int oldest, int code, FrameWriter out) {
+        role = LinkRole.of(code);
+        int version = Frames.common(newest, oldest);
+        ByteBuf greeting = Unpooled.buffer(1);
+        greeting.writeByte(version == 0 ? Frames.VERSION : version);
+        out.add(FrameKind.HELLO, "", 0, greeting);
+        if (version == 0) {
+            context.incompatible(known, newest);
+            // Close after the greeting is flushed, so that the other node also learns the version.
+            loop(() -> malformed(Frames.incompatibleMessage(newest)));
+            return;
+        }
+        if (role == null) {
+            malformed("an unknown link role " + code);
+            return;
+        }
+        context.greeted(known);
+        ChannelHandlerContext open = channel;
+        if (open != null && !counted) {
+            counted = true;
+            CloseClassifier.watch(open.channel());
+            known.connections().opened();
+            context.onInboundLink.accept(known.node());
+        }
+        cancelDeadline();
+        decoder.limit(context.limits.frameBytes());
+    }
+
+    private void loop(Runnable task) {
+        ChannelHandlerContext open = channel;
+        if (open != null) {
+            open.executor().execute(task);
+        }
+    }
+
+    private void dispatchMessage(NodeId from, String subject, ByteBuf body) {
+        BiConsumer<NodeId, ByteBuf> handler = context.messageHandlers.get(subject);
+        if (handler != null) {
+            context.meters.messageReceived();
+            try {
+                handler.accept(from, body);
+            } catch (RuntimeException failed) {
+                LOG.error("node={} the handler of a \"{}\" message failed", from, subject, failed);
+            }
+        }
+    }
+
+    private void dispatchRequest(NodeId from, String subject, long id, byte[] body, FrameWriter out) {
+        BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler = context.handlers.get(subject);
+        if (handler == null) {
+            answer(id, out, null, new IllegalStateException("this node does not answer \"" + subject + "\""));
+        } else if (answering >= context.limits.pendingRequests()) {
+            answer(id, out, null, new IllegalStateException("too many requests are pending on this node"));
+        } else {
+            answering++;
+            call(handler, from, body).whenComplete((result, failure) -> {
+                ChannelHandlerContext open = channel;
+                if (open == null) {
+                    return;
+                }
+                if (open.executor().inEventLoop()) {
+                    answered(id, out, result, failure);
+                } else {
+                    open.executor().execute(() -> answered(id, out, result, failure));
+                }
+            });
+        }
+    }
+
+    private static CompletionStage<byte[]> call(
+            BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler, NodeId from, byte[] body) {
+        try {
+            return handler.apply(from, body);
+        } catch (RuntimeException failed) {
+            LOG.error("node={} a request failed", from, failed);
+            return CompletableFuture.failedFuture(failed);
+        }
+    }
+
+    private void answered(long id, FrameWriter out, byte @Nullable [] result, @Nullable Throwable failure) {
+        answering--;
+        answer(id, out, result, failure);
+    }
+
+    private void answer(long id, FrameWriter out, byte @Nullable [] result, @Nullable Throwable failure) {
+        boolean sent;
+        if (result == null) {
+            sent = out.add(FrameKind.FAILURE, "", id, failure(failure));
+        } else if (Frames.FIXED + result.length > context.limits.frameBytes()) {
+            sent = out.add(FrameKind.FAILURE, "", id, failure(new IllegalStateException("the answer is too long")));
+        } else {
+            sent = out.add(FrameKind.RESPONSE, "", id, result);
+        }
+        if (!sent) {
+            reject(
+                    TransportMeters.Reason
+                            .QUEUE_FULL); // the peer does not read; if it has already disconnected, this has no effect
+        }
+    }
+
+    private static byte[] failure(@Nullable Throwable failure) {
+        return FailureText.stated(failure).getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public void malformed(String what) {
+        LOG.debug("peer={} sent {}", peer, what);
+        reject(TransportMeters.Reason.MALFORMED);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        accepted.left(peer == null ? null : peer.node(), ctx.channel());
+        if (peer != null && counted) {
+            peer.connections().closed(ending);
+        }
+        if (outbox != null) {
+            outbox.close();
+        }
+        ctx.fireChannelInactive();
+    }
+
+    /** Closes the connection on any error, without affecting other connections. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        ending.failed();
+        boolean network = cause instanceof IOException || cause.getCause() instanceof IOException;
+        if (!network && peer != null) {
+            LOG.error("peer={} connection failed", peer, cause);
+        } else {
+            LOG.debug("peer={} connection failed: {}", ctx.channel().remoteAddress(), cause.toString());
+        }
+        ctx.close();
+    }
+}

@@ -1,0 +1,30 @@
+package org.trestle.cluster.transport;
+
+import org.jspecify.annotations.Nullable;
+
+/** How a joining node authenticates on the cluster port. Each kind has its own TLS server name (SNI). */
+enum JoinKind {
+    /** With an invitation and no certificate. */
+    INVITED("trestle-guest"),
+    /** With a certificate from the trust bundle. */
+    TRUSTED("trestle-trust");
+
+    private final String serverName;
+
+    JoinKind(String serverName) {
+        this.serverName = serverName;
+    }
+
+    String serverName() {
+        return serverName;
+    }
+
+    static @Nullable JoinKind named(@Nullable String serverName) {
+        for (JoinKind kind : values()) {
+            if (kind.serverName.equals(serverName)) {
+                return kind;
+            }
+        }
+        return null;
+    }
+}

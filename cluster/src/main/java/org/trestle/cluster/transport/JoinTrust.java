@@ -1,0 +1,92 @@
+package org.trestle.cluster.transport;
+
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+
+/** How a joining node authenticates the cluster and itself. */
+public sealed interface JoinTrust {
+
+    /**
+     * Trust based on an invitation: the server must be a node of the cluster whose CA has this fingerprint. The joining
+     * node presents no certificate.
+     *
+     * @param authority SHA-256 of the CA certificate, as 64 hexadecimal digits
+     */
+    record Invited(String authority) implements JoinTrust {
+        public Invited {
+            if (!authority.matches("[0-9a-f]{64}")) {
+                throw new IllegalArgumentException("a fingerprint is 64 hexadecimal digits");
+            }
+        }
+    }
+
+    /**
+     * Trust based on a bundle: both sides must present a certificate from it.
+     *
+     * @param own the joining node's certificate, which must be in the server's bundle
+     * @param trusted tests whether the joining node's bundle contains a certificate
+     */
+    record Trusted(TlsCredential own, Predicate<X509Certificate> trusted) implements JoinTrust {}
+
+    private JoinKind kind() {
+        return this instanceof Invited ? JoinKind.INVITED : JoinKind.TRUSTED;
+    }
+
+    /** Returns the server name (SNI) for the TLS ClientHello. */
+    default String serverName() {
+        return kind().serverName();
+    }
+
+    /** Creates a TLS context that applies this trust. */
+    default SSLContext context(Supplier<Instant> now) {
+        if (this instanceof Trusted bundle) {
+            return PeerTls.context(bundle.own, PinnedTrust.of(bundle.trusted));
+        }
+        String authority = ((Invited) this).authority;
+        return PeerTls.context(null, new PinnedTrust(chain -> checkServer(chain, authority, now)));
+    }
+
+    private static void checkServer(List<X509Certificate> chain, String authority, Supplier<Instant> now)
+            throws CertificateException {
+        for (X509Certificate sent : chain) {
+            if (MessageDigest.isEqual(HexFormat.of().parseHex(authority), PeerTls.binding(sent))) {
+                checkAuthority(sent);
+                new PeerTrust(List.of(sent), now, new ClockSkewDetector(message -> {})).node(chain.get(0), true);
+                return;
+            }
+        }
+        throw new CertificateException(
+                isNode(chain.get(0))
+                        ? "it belongs to a different cluster than the one that issued the invitation"
+                        : "that port is not for nodes, but for clients; nodes use 5290, or the port that \"xmpp cluster"
+                                + " invite\" has printed");
+    }
+
+    private static boolean isNode(X509Certificate certificate) {
+        try {
+            NodeName.of(certificate);
+            return true;
+        } catch (CertificateException namesNone) {
+            return false;
+        }
+    }
+
+    private static void checkAuthority(X509Certificate authority) throws CertificateException {
+        try {
+            authority.verify(authority.getPublicKey());
+        } catch (GeneralSecurityException forged) {
+            throw new CertificateException("the cluster's CA certificate is not self-signed", forged);
+        }
+        if (authority.getBasicConstraints() < 0) {
+            throw new CertificateException("the certificate named in the invitation is not a CA certificate");
+        }
+    }
+}

@@ -1,0 +1,270 @@
+package org.trestle.cluster.transport;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.CertificateException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerException.Kind;
+
+/**
+ * One attempt to connect to a peer, and the resulting connection. It connects, performs the TLS handshake, verifies the
+ * peer's node ID, and sends the greeting. It notifies its {@link OutboundLink} when frames can be sent, and once more
+ * when they no longer can.
+ */
+final class OutboundConnection extends ChannelInboundHandlerAdapter implements FrameSink {
+    /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
+    static final int HIGH_WATER = 1 << 20;
+
+    private final LinkContext context;
+    private final OutboundLink link;
+    private final EventLoop loop;
+    private final PeerTls tls;
+    private final FrameDecoder decoder = new FrameDecoder(Frames.MAX_HELLO_BYTES, this);
+    private Timers.@Nullable Timer deadline;
+    private @Nullable Channel channel;
+    private @Nullable FrameWriter outbox;
+    private final CloseClassifier ending = new CloseClassifier();
+    private @Nullable String failureReason;
+    private long lastRead;
+    private boolean greeted;
+    private boolean over;
+
+    OutboundConnection(LinkContext context, OutboundLink link) {
+        this.context = context;
+        this.link = link;
+        this.loop = link.loop();
+        this.tls = context.tls();
+        this.lastRead = context.timers.nanos();
+    }
+
+    void start() {
+        deadline = context.timers.after(context.limits.handshakeTime(), () -> loop.execute(this::onHandshakeTimeout));
+        context.lookup
+                .lookup(link.peer().address().host())
+                .whenComplete((address, failure) -> loop.execute(() -> {
+                    if (failure == null) {
+                        connect(address);
+                    } else {
+                        end(Kind.UNREACHABLE, "cannot resolve this host name");
+                    }
+                }));
+    }
+
+    private void connect(InetAddress address) {
+        if (over) {
+            return;
+        }
+        Bootstrap bootstrap = new Bootstrap()
+                .group(loop)
+                .channel(context.socketType())
+                .option(ChannelOption.TCP_NODELAY, true)
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(HIGH_WATER / 4, HIGH_WATER))
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
+                        context.limits.handshakeTime().toMillis())
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel made) {
+                        context.enableKeepAlive(made.config());
+                        SslHandler ssl = new SslHandler(tls.client());
+                        ssl.setHandshakeTimeoutMillis(
+                                context.limits.handshakeTime().toMillis());
+                        ssl.setCloseNotifyFlushTimeoutMillis(0);
+                        made.pipeline().addLast(ssl, decoder, OutboundConnection.this);
+                    }
+                });
+        ChannelFuture connecting = bootstrap.connect(
+                new InetSocketAddress(address, link.peer().address().port()));
+        channel = connecting.channel();
+        connecting.addListener(done -> {
+            if (done.cause() != null) {
+                connectFailed(done.cause());
+            }
+        });
+    }
+
+    private void connectFailed(Throwable cause) {
+        if (ConnectionRefused.is(cause)) {
+            end(Kind.REFUSED, "connection refused");
+        } else {
+            end(Kind.UNREACHABLE, "cannot connect: " + cause.getMessage());
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (ending.event(event)) {
+            end(Kind.UNREACHABLE, "the connection was lost");
+        }
+        if (event instanceof SslHandshakeCompletionEvent handshake) {
+            if (handshake.isSuccess()) {
+                onHandshake(ctx);
+            } else {
+                end(
+                        Kind.UNREACHABLE,
+                        "the TLS handshake with this cluster's certificates failed: "
+                                + FailureText.root(handshake.cause()));
+            }
+        }
+    }
+
+    private void onHandshake(ChannelHandlerContext ctx) {
+        NodeId expected = link.peer().node();
+        try {
+            NodeId found =
+                    tls.peer(ctx.pipeline().get(SslHandler.class).engine().getSession(), true);
+            if (!found.equals(expected)) {
+                context.meters.rejected(TransportMeters.Reason.STRANGER);
+                end(Kind.UNREACHABLE, "another node answers there: " + found);
+                return;
+            }
+        } catch (CertificateException untrusted) {
+            context.meters.rejected(TransportMeters.Reason.STRANGER);
+            end(Kind.UNREACHABLE, FailureText.root(untrusted));
+            return;
+        }
+        FrameWriter out = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
+        outbox = out;
+        ByteBuf greeting = Unpooled.buffer(4);
+        greeting.writeByte(Frames.VERSION);
+        greeting.writeByte(link.role().code());
+        greeting.writeByte(Frames.OLDEST);
+        if (context.isControl(loop)) {
+            greeting.writeByte(Frames.CONTROL_LINK);
+        }
+        out.add(FrameKind.HELLO, "", 0, greeting);
+    }
+
+    @Override
+    public void bytesReceived() {
+        lastRead = context.timers.nanos();
+        if (greeted) {
+            link.peer().lastHeard().set(lastRead);
+        }
+    }
+
+    @Override
+    public void frame(FrameKind kind, String subject, long id, ByteBuf body) {
+        if (over) {
+            return;
+        }
+        FrameWriter out = outbox;
+        if (greeted) {
+            link.received(kind, id, body);
+        } else if (kind == FrameKind.HELLO && body.isReadable() && out != null) {
+            greeted(body.readUnsignedByte(), out);
+        } else {
+            malformed("it sent no greeting");
+        }
+    }
+
+    private void greeted(int version, FrameWriter out) {
+        if (Frames.common(version, version) == 0) {
+            context.incompatible(link.peer(), version);
+            malformed(Frames.incompatibleMessage(version));
+            return;
+        }
+        context.greeted(link.peer());
+        Channel open = channel;
+        if (open != null) {
+            CloseClassifier.watch(open);
+        }
+        link.peer().connections().opened();
+        greeted = true;
+        cancelDeadline();
+        decoder.limit(context.limits.frameBytes());
+        bytesReceived();
+        context.meters.linkUp();
+        link.up(this, out);
+    }
+
+    @Override
+    public void malformed(String what) {
+        context.meters.rejected(TransportMeters.Reason.MALFORMED);
+        end(Kind.UNREACHABLE, what);
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        if (greeted && !over) {
+            link.writabilityChanged(ctx.channel().isWritable());
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        end(
+                Kind.UNREACHABLE,
+                failureReason != null
+                        ? failureReason
+                        : greeted ? "the connection was lost" : "the remote node closed the connection");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        ending.failed();
+        failureReason = FailureText.root(cause);
+        ctx.close();
+    }
+
+    private void onHandshakeTimeout() {
+        if (!greeted) {
+            end(
+                    Kind.UNREACHABLE,
+                    "no answer within " + context.limits.handshakeTime().toMillis() + " ms");
+        }
+    }
+
+    /** Returns the time of the last read, in the timers' nanoseconds. */
+    long lastRead() {
+        return lastRead;
+    }
+
+    boolean writable() {
+        Channel open = channel;
+        return greeted && !over && open != null && open.isWritable();
+    }
+
+    /** Closes the connection and notifies the link. Idempotent. */
+    void end(Kind kind, String reason) {
+        if (over) {
+            return;
+        }
+        over = true;
+        cancelDeadline();
+        Channel open = channel;
+        if (open != null) {
+            open.close();
+        }
+        if (outbox != null) {
+            outbox.close();
+        }
+        if (greeted) {
+            context.meters.linkDown();
+            link.peer().connections().closed(ending);
+        }
+        link.down(this, new PeerException(kind, link.peer() + ": " + reason));
+    }
+
+    private void cancelDeadline() {
+        Timers.Timer timer = deadline;
+        if (timer != null) {
+            timer.cancel();
+            deadline = null;
+        }
+    }
+}

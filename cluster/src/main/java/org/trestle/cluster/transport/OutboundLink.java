@@ -1,0 +1,144 @@
+package org.trestle.cluster.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerException.Kind;
+
+/**
+ * An outbound link that reconnects automatically: immediately after losing a stable connection, otherwise with
+ * exponential backoff. Confined to its event loop.
+ */
+abstract class OutboundLink {
+    private final LinkContext context;
+    private final EventLoop loop;
+    private final Peer peer;
+    private final LinkRole role;
+    private @Nullable OutboundConnection dial;
+    private Timers.@Nullable Timer redial;
+    private Duration pause;
+    private long upSince;
+    private boolean up;
+    private boolean closed;
+
+    OutboundLink(LinkContext context, EventLoop loop, Peer peer, LinkRole role) {
+        this.context = context;
+        this.loop = loop;
+        this.peer = peer;
+        this.role = role;
+        this.pause = context.limits.redialFirst();
+    }
+
+    final LinkContext context() {
+        return context;
+    }
+
+    final EventLoop loop() {
+        return loop;
+    }
+
+    final Peer peer() {
+        return peer;
+    }
+
+    final LinkRole role() {
+        return role;
+    }
+
+    final boolean closed() {
+        return closed;
+    }
+
+    /** Returns the established connection, or null. */
+    final @Nullable OutboundConnection connection() {
+        return up ? dial : null;
+    }
+
+    /** Connects now, unless the link is already connected or connecting. */
+    final void connect() {
+        if (closed || dial != null) {
+            return;
+        }
+        Timers.Timer waiting = redial;
+        if (waiting != null) {
+            waiting.cancel();
+            redial = null;
+        }
+        OutboundConnection attempt = new OutboundConnection(context, this);
+        dial = attempt;
+        attempt.start();
+    }
+
+    /** Closes the current connection and reconnects. */
+    final void drop(String reason) {
+        OutboundConnection present = dial;
+        if (present != null) {
+            present.end(Kind.UNREACHABLE, reason);
+        }
+    }
+
+    final void close(String reason) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (redial != null) {
+            redial.cancel();
+        }
+        OutboundConnection present = dial;
+        if (present != null) {
+            present.end(Kind.UNREACHABLE, reason);
+        } else {
+            whenDown(new PeerException(Kind.UNREACHABLE, peer + ": " + reason));
+        }
+    }
+
+    final void up(OutboundConnection by, FrameWriter outbox) {
+        if (by == dial) {
+            up = true;
+            upSince = context.timers.nanos();
+            whenUp(outbox);
+        }
+    }
+
+    final void down(OutboundConnection by, PeerException why) {
+        if (by != dial) {
+            return;
+        }
+        dial = null;
+        boolean lasted = up
+                && context.timers.nanos() - upSince
+                        >= context.limits.redialMax().toNanos();
+        up = false;
+        if (lasted) {
+            pause = context.limits.redialFirst();
+        }
+        whenDown(why);
+        if (lasted) {
+            connect();
+        } else {
+            redialLater();
+        }
+    }
+
+    private void redialLater() {
+        if (closed || dial != null) {
+            return;
+        }
+        redial = context.timers.after(pause, () -> loop.execute(this::connect));
+        Duration doubled = pause.multipliedBy(2);
+        Duration max = context.limits.redialMax();
+        pause = doubled.compareTo(max) > 0 ? max : doubled;
+    }
+
+    abstract void whenUp(FrameWriter outbox);
+
+    /** Called when a connection attempt fails or the connection is lost. */
+    abstract void whenDown(PeerException why);
+
+    abstract void received(FrameKind kind, long id, ByteBuf body);
+
+    abstract void writabilityChanged(boolean writable);
+}

@@ -1,0 +1,108 @@
+package org.trestle.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+
+/** The architecture rules that apply to every module. */
+public final class ArchitectureRules {
+    /**
+     * This class may block. Atomix deletes the entries covered by a snapshot as soon as the call returns, so the
+     * snapshot must be on disk by then. It has already had ten seconds for that.
+     */
+    private static final String WAITS_FOR_THE_DISK = "org.trestle.cluster.raft.SnapshotOnDisk";
+
+    private final JavaClasses main;
+    private final JavaClasses all;
+
+    private ArchitectureRules(String root) {
+        main = new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(new ImportOption.DoNotIncludeJars())
+                .importPackages(root);
+        all = new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeJars())
+                .importPackages(root);
+    }
+
+    /** Loads the classes below a package, in the module whose test calls this. */
+    public static ArchitectureRules of(String root) {
+        return new ArchitectureRules(root);
+    }
+
+    /** Checks that packages have no import cycles. */
+    public ArchitectureRules hasNoCycles() {
+        return holds(slices().matching("org.trestle.(**)").should().beFreeOfCycles());
+    }
+
+    /**
+     * Checks that no class sleeps, not even a test. Time is simulated, and real processes are awaited by their output.
+     */
+    public ArchitectureRules neverSleeps() {
+        noClasses()
+                .should()
+                .callMethod(Thread.class, "sleep", long.class)
+                .orShould()
+                .callMethod(Thread.class, "sleep", long.class, int.class)
+                .allowEmptyShould(true)
+                .check(all);
+        return this;
+    }
+
+    /** Checks that no class blocks on a future, except in the given packages. */
+    public ArchitectureRules neverBlocks(String... except) {
+        return holds(noClasses()
+                .that()
+                .resideOutsideOfPackages(except)
+                .and()
+                .doNotHaveFullyQualifiedName(WAITS_FOR_THE_DISK)
+                .should()
+                .callMethod(Future.class, "get")
+                .orShould()
+                .callMethod(CompletableFuture.class, "get")
+                .orShould()
+                .callMethod(CompletableFuture.class, "join"));
+    }
+
+    /**
+     * Checks that no method is synchronized, which would expose its lock. Code uses private lock objects or is
+     * lock-free.
+     */
+    public ArchitectureRules hasNoSynchronizedMethods() {
+        return holds(ArchRuleDefinition.noMethods().should().haveModifier(JavaModifier.SYNCHRONIZED));
+    }
+
+    /** Checks that classes in {@code from} do not depend on {@code to}. */
+    public ArchitectureRules keepsOut(String to, String... from) {
+        return holds(noClasses()
+                .that()
+                .resideInAnyPackage(from)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(to));
+    }
+
+    /** Checks that only classes in {@code only} depend on {@code what}. */
+    public ArchitectureRules confines(String what, String... only) {
+        return holds(noClasses()
+                .that()
+                .resideOutsideOfPackages(only)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(what));
+    }
+
+    /** Checks any other rule against the main classes. */
+    public ArchitectureRules holds(ArchRule rule) {
+        rule.allowEmptyShould(true).check(main);
+        return this;
+    }
+}

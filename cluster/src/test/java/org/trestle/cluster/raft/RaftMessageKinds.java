@@ -1,0 +1,38 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import java.util.List;
+
+/** Classifies Raft messages, so that a fault can target one kind. */
+final class RaftMessageKinds {
+    static final List<String> ALL = List.of(
+            "entries",
+            "heartbeat",
+            "VoteRequest",
+            "PollRequest",
+            "ConfigureRequest",
+            "InstallRequest",
+            "JoinRequest",
+            "ReconfigureRequest",
+            "LeaveRequest",
+            "OpenSessionRequest",
+            "CommandRequest",
+            "KeepAliveRequest",
+            RaftHandler.VOTERS,
+            LeadershipTransfer.RELEASE,
+            LeadershipTransfer.STAND,
+            RaftHandler.HELLO);
+
+    private RaftMessageKinds() {}
+
+    static String of(String subject, byte[] request) {
+        if (!subject.equals(RaftLink.SUBJECT)) {
+            return subject;
+        }
+        Object message = RaftCodec.decode(request).message();
+        if (message instanceof AppendRequest append) {
+            return append.entries().isEmpty() ? "heartbeat" : "entries";
+        }
+        return message instanceof String word ? word : message.getClass().getSimpleName();
+    }
+}

@@ -1,0 +1,202 @@
+package org.trestle.cluster.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.cluster.state.TestMachine.A;
+import static org.trestle.cluster.state.TestMachine.B;
+import static org.trestle.cluster.state.TestMachine.C;
+
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.state.Reply.Status;
+
+/** Tests that sessions wait on the standby when their node is lost, and then move to another node. */
+final class StandbyTakeoverTest {
+    private final TestMachine machine = TestMachine.withTwoNodes();
+    private EventRecorder journal;
+
+    @BeforeEach
+    void begin() {
+        machine.up(C, 3);
+        for (NodeId node : List.of(A, B, C)) {
+            level(node, FeatureLevel.STANDBY);
+        }
+        journal = EventRecorder.of(machine.state);
+    }
+
+    private void level(NodeId node, int level) {
+        put(FeatureLevel.key(node), Integer.toString(level));
+    }
+
+    private void put(String key, String value) {
+        machine.apply(new Command.Write(
+                Change.of().put(StateBudget.TABLE, key, TestMachine.utf8(value)).build()));
+    }
+
+    private void assignStandby(NodeId standby, NodeId from) {
+        put(StandbySelector.key(from), standby + " " + machine.state.epochs().epoch(standby));
+    }
+
+    private Status lost(NodeId node) {
+        return machine.status(new Command.NodeLost(node, machine.state.epochs().epoch(node)));
+    }
+
+    private Status move(NodeId to, String session) {
+        return machine.status(new Command.Move(to, machine.state.epochs().epoch(to), "alice@x", "phone", session));
+    }
+
+    private Binding phone() {
+        Binding binding = machine.state.sessions().binding("alice@x", "phone");
+        assertNotNull(binding);
+        return binding;
+    }
+
+    private Status moveFrom(NodeId holder, boolean waiting, NodeId to) {
+        Command.Move move = new Command.Move(to, machine.state.epochs().epoch(to), "alice@x", "phone", "s1");
+        return machine.status(new Command.MoveFrom(move, holder, waiting));
+    }
+
+    @Test
+    void onlyTheFirstOfTwoConcurrentConditionalMovesApplies() {
+        machine.bind(A, "phone", "s1");
+        assertEquals(Status.APPLIED, moveFrom(A, false, C));
+        assertEquals(Status.NOTHING, moveFrom(A, false, B));
+        assertEquals(C, phone().node());
+    }
+
+    @Test
+    void aConditionalMoveDoesNotTakeASessionThatTheStandbyIsRestoring() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        lost(A);
+        assertEquals(Status.APPLIED, moveFrom(B, true, B));
+        assertEquals(Status.NOTHING, moveFrom(B, true, C));
+        assertEquals(B, phone().node());
+    }
+
+    @Test
+    void sessionsWaitOnTheStandbyAndMove() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        long index = phone().index();
+        journal.take();
+        assertEquals(Status.APPLIED, lost(A));
+        assertEquals(
+                List.of("entries of " + A + " ended", "waits s1 " + A + " -> " + B, "lost node1 9"), journal.take());
+        assertTrue(phone().waiting());
+        assertEquals(Status.APPLIED, move(C, "s1"));
+        assertEquals(List.of("moved s1 " + B + " -> " + C), journal.take());
+        assertFalse(phone().waiting());
+        assertEquals(index, phone().index(), "it is the same session");
+        assertEquals(Status.NOTHING, move(C, "s1"), "it is there");
+        assertEquals(Status.NOTHING, move(B, "s2"), "another one");
+        assertEquals(Status.APPLIED, move(B, "s1"), "also from a node that lives");
+    }
+
+    @Test
+    void aRestartedStandbyTakesOverNothing() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        machine.up(B, 2);
+        journal.take();
+        lost(A);
+        assertEquals(List.of("entries of " + A + " ended", "unbound s1 NODE_LOST", "lost node1 10"), journal.take());
+    }
+
+    @Test
+    void waitingSessionsEndWithTheStandby() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        assignStandby(C, B);
+        machine.bind(B, "desk", "s2");
+        lost(A);
+        journal.take();
+        lost(B);
+        assertEquals(
+                List.of(
+                        "entries of " + B + " ended",
+                        "waits s2 " + B + " -> " + C,
+                        "unbound s1 NODE_LOST",
+                        "lost node2 12"),
+                journal.take());
+    }
+
+    @Test
+    void aRestartedNodeLeavesItsSessionsToItsStandby() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        machine.up(A, 1);
+        assertTrue(phone().waiting());
+        assertEquals(B, phone().node());
+    }
+
+    @Test
+    void anOlderMemberDecidesAlike() {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        level(C, 1);
+        lost(A);
+        assertEquals(0, machine.state.sessions().size());
+    }
+
+    @Test
+    void snapshotsPreserveWaitingSessions() throws IOException {
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        byte[] before = TestMachine.snapshot(machine.state);
+        lost(A);
+        byte[] waiting = TestMachine.snapshot(machine.state);
+        move(C, "s1");
+        byte[] moved = TestMachine.snapshot(machine.state);
+
+        ClusterState behind = new ClusterState();
+        TestMachine.restore(behind, 8, before);
+        EventRecorder seen = EventRecorder.of(behind);
+        TestMachine.restore(behind, 10, waiting);
+        assertTrue(seen.take().contains("waits s1 " + A + " -> " + B));
+        TestMachine.restore(behind, 11, moved);
+        assertEquals(List.of("moved s1 " + B + " -> " + C), seen.take());
+        assertEquals(machine.state.digest(), behind.digest());
+    }
+
+    @Test
+    void theNextMemberThatIsUpIsChosenAndKept() {
+        StandbySelector standbys =
+                new StandbySelector(machine.state, new StateTables(machine.state, () -> null, index -> null), () -> B);
+        List<String> chosen = new java.util.ArrayList<>();
+        standbys.onStandbyChange(standby ->
+                chosen.add(standby == null ? "nobody" : standby.node().toString()));
+        level(B, FeatureLevel.STANDBY);
+        lost(C);
+        machine.up(C, 3);
+        lost(A);
+        machine.up(A, 1);
+        level(A, 1);
+        assertEquals(List.of("nobody", C.toString(), A.toString(), C.toString(), "nobody"), chosen);
+    }
+
+    @Test
+    void aRecoveredNodeKeepsItsSessionsUnlessItWasDeclaredLost() {
+        List.of(A, B, C).forEach(node -> level(node, FeatureLevel.CURRENT));
+        machine.bind(A, "phone", "s1");
+        assignStandby(B, A);
+        Command recovered = new Command.NodeRecovered(TestMachine.member(A, 1));
+
+        machine.apply(recovered);
+        machine.apply(recovered); // The first announcement has timed out.
+        assertEquals(A, phone().node());
+        assertTrue(phone().waiting());
+
+        assertEquals(Status.APPLIED, move(A, "s1"));
+        lost(A);
+        machine.apply(recovered);
+        assertEquals(B, phone().node());
+    }
+}

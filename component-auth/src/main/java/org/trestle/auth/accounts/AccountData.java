@@ -1,0 +1,119 @@
+package org.trestle.auth.accounts;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/** Finds and deletes the rows that accounts own, in the tables whose names start with {@link Accounts#DATA_TABLE_PREFIX}. */
+final class AccountData {
+    /** Maximum number of rows deleted in the same change as their account. Any excess is deleted beforehand. */
+    static final int MAX_ROWS_PER_CHANGE = 1_000;
+
+    /** Maximum size of the keys of those rows, which is half the limit of a change. */
+    static final int MAX_CHANGE_BYTES = 256 << 10;
+
+    private static final int OVERHEAD = 32;
+
+    private final Tables tables;
+
+    AccountData(Tables tables) {
+        this.tables = tables;
+    }
+
+    /**
+     * Returns all rows of an account. The status row is last, so that an account that is deleted in several steps stays
+     * expired until it is gone.
+     */
+    List<Row> of(String jid) {
+        List<Row> rows = new ArrayList<>();
+        for (String table : tables.names()) {
+            if (table.startsWith(Accounts.DATA_TABLE_PREFIX) && !table.equals(AccountStatus.TABLE)) {
+                add(rows, tables.get(table, jid));
+                rows.addAll(tables.rows(table, jid + "/"));
+            }
+        }
+        add(rows, tables.get(AccountStatus.TABLE, jid));
+        return rows;
+    }
+
+    private static void add(List<Row> rows, @Nullable Row row) {
+        if (row != null) {
+            rows.add(row);
+        }
+    }
+
+    /**
+     * Deletes the rows that do not fit into one change, and completes with the remaining ones, which the caller
+     * deletes.
+     */
+    CompletionStage<List<Row>> deleteExcess(String jid) {
+        List<Row> rows = of(jid);
+        int fitting = fitting(rows, MAX_ROWS_PER_CHANGE, MAX_CHANGE_BYTES);
+        if (fitting == rows.size()) {
+            return CompletableFuture.completedFuture(rows);
+        }
+        Change.Builder change = Change.of();
+        rows.subList(0, fitting).forEach(row -> change.delete(row.table(), row.key()));
+        return tables.commit(change.build()).thenCompose(done -> deleteExcess(jid));
+    }
+
+    /**
+     * Deletes as many orphaned rows as fit into one change, and completes with their number. Such rows were written
+     * while their account was being deleted. Scans all rows on the calling thread.
+     */
+    CompletionStage<Integer> sweep() {
+        List<Row> orphans = new ArrayList<>();
+        if (tables.rows(TableAccounts.TABLE).isEmpty()) {
+            // Without any accounts, no row is known to be orphaned, because the accounts may be stored elsewhere.
+            return CompletableFuture.completedFuture(0);
+        }
+        for (String table : tables.names()) {
+            if (table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
+                for (Row row : tables.rows(table)) {
+                    if (tables.get(TableAccounts.TABLE, account(row)) == null) {
+                        orphans.add(row);
+                    }
+                }
+            }
+        }
+        if (orphans.isEmpty()) {
+            return CompletableFuture.completedFuture(0);
+        }
+        // Each row may need a second operation, which asserts that its account still does not exist.
+        List<Row> rows = orphans.subList(0, fitting(orphans, MAX_ROWS_PER_CHANGE, MAX_CHANGE_BYTES / 2));
+        Change.Builder change = Change.of();
+        rows.forEach(row -> change.delete(row.table(), row.key(), row.version()));
+        rows.stream()
+                .map(AccountData::account)
+                .distinct()
+                .forEach(jid -> change.delete(TableAccounts.TABLE, jid, Change.ABSENT));
+        return tables.commit(change.build()).thenApply(outcome -> outcome.applied() ? rows.size() : 0);
+    }
+
+    private static String account(Row row) {
+        int slash = row.key().indexOf('/');
+        return slash < 0 ? row.key() : row.key().substring(0, slash);
+    }
+
+    /** Returns how many of the leading rows fit into one change; at least one unless the list is empty. */
+    static int fitting(List<Row> rows, int maxRows, int maxBytes) {
+        int bytes = 0;
+        for (int i = 0; i < rows.size(); i++) {
+            bytes += cost(rows.get(i));
+            if (i > 0 && (i == maxRows || bytes > maxBytes)) {
+                return i;
+            }
+        }
+        return rows.size();
+    }
+
+    /** Returns an upper bound for the encoded size of the row's deletion. */
+    private static int cost(Row row) {
+        return OVERHEAD + row.table().length() + 3 * row.key().length();
+    }
+}

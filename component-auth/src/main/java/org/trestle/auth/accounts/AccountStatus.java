@@ -1,0 +1,69 @@
+package org.trestle.auth.accounts;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.UnreadableException;
+
+/**
+ * The status that determines whether an account may log in.
+ *
+ * @param disabled whether an administrator has disabled it
+ * @param expiry when a guest account expires and is deleted; null for a permanent account
+ */
+public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
+
+    /** The default status: enabled and permanent. */
+    public static final AccountStatus DEFAULT = new AccountStatus(false, null);
+
+    /** The key is the bare JID. A missing row means {@link #DEFAULT}. */
+    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "standing";
+
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final int DISABLED = 1;
+    private static final int EXPIRES = 2;
+
+    /** Returns the status of a guest with this expiry, truncated to milliseconds. */
+    public static AccountStatus guest(Instant expiry) {
+        return new AccountStatus(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
+    }
+
+    /** Returns whether the account is disabled or has expired. */
+    public boolean isBlocked(Instant now) {
+        return disabled || isExpired(now);
+    }
+
+    /** Returns whether the account has expired. */
+    public boolean isExpired(Instant now) {
+        return expiry != null && !now.isBefore(expiry);
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeByte((disabled ? DISABLED : 0) | (expiry == null ? 0 : EXPIRES));
+            if (expiry != null) {
+                out.writeLong(expiry.toEpochMilli());
+            }
+        });
+    }
+
+    /** Decodes a row. An unreadable row counts as disabled, so that it permits no login. */
+    static AccountStatus decode(@Nullable Row row) {
+        if (row == null) {
+            return DEFAULT;
+        }
+        try {
+            return FORMAT.read(row.value(), in -> {
+                int flags = in.readByte();
+                Instant expiry = (flags & EXPIRES) == 0 ? null : Instant.ofEpochMilli(in.readLong());
+                if (in.available() > 0) {
+                    throw new IllegalArgumentException("it has trailing bytes");
+                }
+                return new AccountStatus((flags & DISABLED) != 0, expiry);
+            });
+        } catch (UnreadableException isBlocked) {
+            return new AccountStatus(true, null);
+        }
+    }
+}

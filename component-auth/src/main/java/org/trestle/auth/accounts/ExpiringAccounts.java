@@ -1,0 +1,141 @@
+package org.trestle.auth.accounts;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * Tracks expiring accounts in order of expiry, and deletes them with all their data. Every node has the same view, so
+ * any node may delete them. If several do so concurrently, the first change applies. Thread-safe.
+ */
+public final class ExpiringAccounts implements AutoCloseable {
+    /**
+     * Maximum rows deleted in one change. It exceeds what remains of a large account after its excess rows were
+     * deleted.
+     */
+    static final int MAX_ROWS = AccountData.MAX_ROWS_PER_CHANGE + 500;
+
+    private static final int MAX_BYTES = AccountData.MAX_CHANGE_BYTES + (64 << 10);
+
+    private record Expiry(Instant at, String jid) implements Comparable<Expiry> {
+        @Override
+        public int compareTo(Expiry other) {
+            int order = at.compareTo(other.at);
+            return order != 0 ? order : jid.compareTo(other.jid);
+        }
+    }
+
+    private final Tables tables;
+    private final AccountData accountData;
+    private final ConcurrentSkipListSet<Expiry> expiries = new ConcurrentSkipListSet<>();
+    private final Map<String, Expiry> known = new ConcurrentHashMap<>();
+    private final AtomicBoolean removing = new AtomicBoolean();
+    private final Subscription subscription;
+
+    public ExpiringAccounts(Tables tables) {
+        this.tables = tables;
+        this.accountData = new AccountData(tables);
+        this.subscription =
+                tables.watch(AccountStatus.TABLE, (before, after) -> refresh((before == null ? after : before)));
+        tables.rows(AccountStatus.TABLE).forEach(this::refresh);
+    }
+
+    /** Reads the account's current status from the table, so the order of notifications does not matter. */
+    private void refresh(@Nullable Row changed) {
+        if (changed != null) {
+            known.compute(changed.key(), (jid, former) -> {
+                Instant expiry = AccountStatus.decode(tables.get(AccountStatus.TABLE, jid))
+                        .expiry();
+                if (former != null) {
+                    expiries.remove(former);
+                }
+                Expiry now = expiry == null ? null : new Expiry(expiry, jid);
+                if (now != null) {
+                    expiries.add(now);
+                }
+                return now;
+            });
+        }
+    }
+
+    /** Returns the number of expiring accounts. */
+    public int size() {
+        return known.size();
+    }
+
+    /** Returns the next expiry time, or null if there is none. */
+    public @Nullable Instant next() {
+        Expiry first = expiries.isEmpty() ? null : expiries.first();
+        return first == null ? null : first.at;
+    }
+
+    /**
+     * Deletes all expired accounts, a bounded number per change, and completes with their number. Does nothing while an
+     * earlier call is in progress.
+     */
+    public CompletionStage<Integer> removeExpired(Instant now) {
+        if (!removing.compareAndSet(false, true)) {
+            return CompletableFuture.completedFuture(0);
+        }
+        return remove(now, 0).whenComplete((count, failed) -> removing.set(false));
+    }
+
+    private CompletionStage<Integer> remove(Instant now, int before) {
+        Change.Builder change = Change.of();
+        List<Row> rows = new ArrayList<>();
+        List<String> accounts = new ArrayList<>();
+        for (Expiry entry : expiries) {
+            if (entry.at.isAfter(now)) {
+                break;
+            }
+            List<Row> more = new ArrayList<>(rows);
+            Row account = tables.get(TableAccounts.TABLE, entry.jid);
+            if (account != null) {
+                more.add(account);
+            }
+            more.addAll(accountData.of(entry.jid));
+            if (AccountData.fitting(more, MAX_ROWS, MAX_BYTES) < more.size()) {
+                if (accounts.isEmpty()) {
+                    return accountData.deleteExcess(entry.jid).thenCompose(rest -> remove(now, before));
+                }
+                break;
+            }
+            rows = more;
+            accounts.add(entry.jid);
+        }
+        if (accounts.isEmpty()) {
+            return CompletableFuture.completedFuture(before);
+        }
+        int count = before + accounts.size();
+        // The deletion is conditional on the status that was read, so a guest whose expiry was just extended survives.
+        rows.forEach(row -> change.delete(
+                row.table(), row.key(), row.table().equals(AccountStatus.TABLE) ? row.version() : Change.ANY));
+        return DeletedNames.commitDeletion(tables, change.build(), accounts)
+                .thenCompose(
+                        outcome -> outcome.applied() ? remove(now, count) : CompletableFuture.completedFuture(before));
+    }
+
+    /**
+     * Deletes a bounded number of rows that were written while their account, guest or not, was being deleted, and
+     * completes with that number. Scans all rows on the calling thread, which must not be an event loop.
+     */
+    public CompletionStage<Integer> sweep() {
+        return accountData.sweep();
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

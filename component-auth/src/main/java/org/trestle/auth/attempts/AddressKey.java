@@ -1,0 +1,27 @@
+package org.trestle.auth.attempts;
+
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Arrays;
+import java.util.HexFormat;
+
+/** Maps an IP address to the key under which all per-address limits count it. */
+public final class AddressKey {
+    private static final int NETWORK_OCTETS = 8;
+
+    private AddressKey() {}
+
+    /** All addresses of an IPv6 /64 network share one key, because a single host can use any of them. */
+    public static String of(InetAddress address) {
+        byte[] octets = address.getAddress();
+        return HexFormat.of()
+                .formatHex(address instanceof Inet6Address ? Arrays.copyOf(octets, NETWORK_OCTETS) : octets);
+    }
+
+    /** Ignores the port. An unresolved address uses its host name as the key. */
+    public static String of(InetSocketAddress peer) {
+        InetAddress address = peer.getAddress();
+        return address == null ? peer.getHostString() : of(address);
+    }
+}

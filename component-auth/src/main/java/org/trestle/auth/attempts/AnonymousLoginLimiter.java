@@ -1,0 +1,69 @@
+package org.trestle.auth.attempts;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rate-limits anonymous logins on one node. They require no password, yet each one is written to the log of every node.
+ * Thread-safe.
+ */
+public final class AnonymousLoginLimiter {
+    private static final String NODE_KEY = "";
+    /** Maximum number of tracked addresses. The oldest are evicted beyond it. */
+    private static final int MAX_TRACKED_ADDRESSES = 50_000;
+
+    private final Limits limits;
+    private final LongSupplier nanoTime;
+    private final FailureCounts addresses;
+    private final FailureCounts all;
+    private final LongAdder refusedAddresses = new LongAdder();
+    private final LongAdder refusedByNodeLimit = new LongAdder();
+
+    /**
+     * The burst sizes and refill rates.
+     *
+     * @param perAddress for one IPv4 address or one IPv6 /64 network
+     * @param perNode for all addresses together
+     */
+    public record Limits(FailureRate perAddress, FailureRate perNode) {
+        public static final Limits DEFAULT =
+                new Limits(new FailureRate(500, Duration.ofMillis(100)), new FailureRate(5000, Duration.ofMillis(5)));
+    }
+
+    /** @param nanoTime a clock like {@link System#nanoTime} */
+    public AnonymousLoginLimiter(Limits limits, LongSupplier nanoTime) {
+        this.limits = limits;
+        this.nanoTime = nanoTime;
+        this.addresses = new FailureCounts(limits.perAddress(), MAX_TRACKED_ADDRESSES);
+        this.all = new FailureCounts(limits.perNode(), MAX_TRACKED_ADDRESSES);
+    }
+
+    /** Counts one login. Returns false and counts nothing if a limit is exceeded. */
+    public boolean tryAcquire(@Nullable InetAddress peer) {
+        long now = nanoTime.getAsLong();
+        String address = peer == null ? "local" : AddressKey.of(peer);
+        if (!addresses.add(address, limits.perAddress().failures(), now)) {
+            refusedAddresses.increment();
+            return false;
+        }
+        if (!all.add(NODE_KEY, limits.perNode().failures(), now)) {
+            addresses.remove(address, now);
+            refusedByNodeLimit.increment();
+            return false;
+        }
+        return true;
+    }
+
+    /** Returns the number of logins refused by the per-address limit. */
+    public long refusedAddresses() {
+        return refusedAddresses.sum();
+    }
+
+    /** Returns the number of logins refused by the per-node limit. */
+    public long refusedByNodeLimit() {
+        return refusedByNodeLimit.sum();
+    }
+}

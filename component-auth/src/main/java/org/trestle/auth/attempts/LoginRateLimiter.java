@@ -1,0 +1,114 @@
+package org.trestle.auth.attempts;
+
+import java.net.InetAddress;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rate-limits failed logins on one node. Successful logins are not counted. Nonexistent accounts are treated like real
+ * ones, so that the limits do not reveal which accounts exist. Thread-safe.
+ */
+public final class LoginRateLimiter {
+    private static final int SINGLE = 1;
+
+    private final AttemptLimits limits;
+    private final LongSupplier nanoTime;
+    private final FailureCounts addresses;
+    private final FailureCounts pairs;
+    private final FailureCounts accounts;
+    private final LongAdder refusedAddresses = new LongAdder();
+    private final LongAdder refusedAccounts = new LongAdder();
+
+    /** @param nanoTime a clock like {@link System#nanoTime} */
+    public LoginRateLimiter(AttemptLimits limits, LongSupplier nanoTime) {
+        this.limits = limits;
+        this.nanoTime = nanoTime;
+        this.addresses = new FailureCounts(limits.perAddress(), limits.remembered());
+        this.pairs = new FailureCounts(limits.perAccountAndAddress(), limits.remembered());
+        this.accounts = new FailureCounts(limits.perAccount(), limits.remembered());
+    }
+
+    /** Creates a limiter with the default limits and the system clock. */
+    public static LoginRateLimiter standard() {
+        return new LoginRateLimiter(AttemptLimits.DEFAULT, System::nanoTime);
+    }
+
+    /** Starts a login attempt from an address. The caller must report its outcome. */
+    public Attempt begin(@Nullable InetAddress peer) {
+        return new Attempt(peer == null ? "local" : AddressKey.of(peer));
+    }
+
+    /** Returns the number of attempts refused because of too many failures from their address. */
+    public long refusedAddresses() {
+        return refusedAddresses.sum();
+    }
+
+    /** Returns the number of attempts refused because of too many failures for their account. */
+    public long refusedAccounts() {
+        return refusedAccounts.sum();
+    }
+
+    /** Returns the number of counters that were evicted early because the tables were full. */
+    public long evicted() {
+        return addresses.evicted() + pairs.evicted() + accounts.evicted();
+    }
+
+    /** One login attempt. Not thread-safe. */
+    public final class Attempt {
+        private final String address;
+        private @Nullable String account;
+        private @Nullable String pair;
+
+        private Attempt(String address) {
+            this.address = address;
+        }
+
+        /**
+         * Returns whether this account's password may be checked now. The attempt counts as a failure for the account
+         * and address until another outcome is reported, so parallel attempts cannot exceed the limit.
+         *
+         * @param jid a normalised bare JID
+         */
+        public boolean tryAcquire(String jid) {
+            long now = nanoTime.getAsLong();
+            if (!addresses.below(address, limits.perAddress().failures(), now)) {
+                refusedAddresses.increment();
+                return false;
+            }
+            boolean guessedAt = !accounts.below(jid, limits.perAccount().failures(), now);
+            int free = guessedAt ? SINGLE : limits.perAccountAndAddress().failures();
+            String both = address + " " + jid;
+            if (!pairs.add(both, free, now)) {
+                refusedAccounts.increment();
+                return false;
+            }
+            account = jid;
+            pair = both;
+            return true;
+        }
+
+        /** Reports a correct password, which clears the failures of this account from this address. */
+        public void succeeded() {
+            if (pair != null) {
+                pairs.clear(pair);
+            }
+        }
+
+        /** Reports a wrong password. */
+        public void failed() {
+            long now = nanoTime.getAsLong();
+            addresses.add(address, limits.perAddress().failures(), now);
+            if (account != null) {
+                accounts.add(account, limits.perAccount().failures(), now);
+            }
+        }
+
+        /** Reports that the password was not checked after all. */
+        public void cancelled() {
+            if (pair != null) {
+                pairs.remove(pair, nanoTime.getAsLong());
+            }
+        }
+    }
+}

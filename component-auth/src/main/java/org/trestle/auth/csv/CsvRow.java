@@ -1,0 +1,26 @@
+package org.trestle.auth.csv;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One CSV record.
+ *
+ * @param line the line on which it starts, counted from 1
+ * @param fields the fields without trailing empty ones; empty if there is an error
+ * @param error why it cannot be parsed, or null
+ */
+public record CsvRow(
+        int line, List<String> fields, @Nullable String error) {
+
+    /** Returns the field in a column, or an empty string if there is none. */
+    public String field(int column) {
+        return column >= 0 && column < fields.size() ? fields.get(column) : "";
+    }
+
+    /** Omits the fields, which may contain passwords. */
+    @Override
+    public String toString() {
+        return "Row[" + line + "]";
+    }
+}

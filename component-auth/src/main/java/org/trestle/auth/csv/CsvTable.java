@@ -1,0 +1,186 @@
+package org.trestle.auth.csv;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * A parsed CSV file of users.
+ *
+ * @param heading the column names, reduced to lower-case letters; empty if the file has no header
+ * @param rows the rows after the header
+ */
+public record CsvTable(List<String> heading, List<CsvRow> rows) {
+    /** Common names of the address column and of the password column. */
+    public static final Set<String> ADDRESS = Set.of(
+            "jid",
+            "xmpp",
+            "address",
+            "user",
+            "username",
+            "login",
+            "account",
+            "email",
+            "mail",
+            "adresse",
+            "benutzer",
+            "benutzername",
+            "konto",
+            "utilisateur",
+            "identifiant",
+            "compte",
+            "courriel",
+            "usuario",
+            "cuenta",
+            "correo",
+            "المستخدم",
+            "اسمالمستخدم",
+            "الحساب",
+            "البريدالإلكتروني",
+            "البريدالالكتروني",
+            "کاربر",
+            "نامکاربری",
+            "حساب",
+            "ایمیل");
+
+    public static final Set<String> PASSWORD = Set.of(
+            "password",
+            "pass",
+            "passwd",
+            "secret",
+            "passwort",
+            "kennwort",
+            "motdepasse",
+            "mdp",
+            "contraseña",
+            "clave",
+            "كلمةالمرور",
+            "كلمةالسر",
+            "رمزعبور",
+            "گذرواژه",
+            "کلمهعبور");
+
+    /** The magic numbers of spreadsheet files: ZIP for .xlsx, .ods and .numbers, and OLE for .xls. */
+    private static final List<byte[]> WORKBOOKS =
+            List.of(new byte[] {'P', 'K', 3, 4}, new byte[] {(byte) 0xD0, (byte) 0xCF, 0x11, (byte) 0xE0});
+
+    private static final String WORKBOOK =
+            "this is a workbook (.xlsx, .ods, .xls), not a text; save it in the spreadsheet program as \"CSV UTF-8\"";
+
+    private static final char[] SEPARATORS = {',', ';', '\t'};
+    private static final Pattern ANY_ADDRESS = Pattern.compile("[^\\s,;\"/<>@]+@[^\\s,;\"/<>@]+");
+    private static final String SEPARATOR_IS = "sep=";
+
+    /** The number of rows searched for a header, and the number of rows sampled to detect the separator. */
+    private static final int MAX_ROWS_ABOVE_HEADER = 20;
+
+    private static final int SAMPLE_ROWS = 200;
+
+    public CsvTable {
+        heading = List.copyOf(heading);
+        rows = List.copyOf(rows);
+    }
+
+    /** Parses a file. A row is the header if it contains one name from each set in {@code wanted}. */
+    public static CsvTable read(byte[] file, List<Set<String>> wanted) {
+        if (isWorkbook(file)) {
+            return new CsvTable(List.of(), List.of(new CsvRow(1, List.of(), WORKBOOK)));
+        }
+        String text = TextDecoder.decode(file);
+        CsvParser records = new CsvParser(text, separator(text));
+        List<CsvRow> rows = new ArrayList<>();
+        for (CsvRow row = records.next(); row != null; row = records.next()) {
+            rows.add(row);
+        }
+        if (!rows.isEmpty() && rows.get(0).field(0).startsWith(SEPARATOR_IS)) {
+            rows.remove(0);
+        }
+        for (int i = 0; i < Math.min(rows.size(), MAX_ROWS_ABOVE_HEADER); i++) {
+            List<String> names =
+                    rows.get(i).fields().stream().map(CsvTable::name).toList();
+            if (rows.get(i).fields().stream().anyMatch(CsvTable::isAddress)) {
+                break;
+            }
+            if (wanted.stream().allMatch(aliases -> names.stream().anyMatch(aliases::contains))) {
+                return new CsvTable(names, rows.subList(i + 1, rows.size()));
+            }
+        }
+        return new CsvTable(List.of(), rows);
+    }
+
+    private static boolean isWorkbook(byte[] file) {
+        return WORKBOOKS.stream()
+                .anyMatch(begin ->
+                        file.length > begin.length && Arrays.equals(file, 0, begin.length, begin, 0, begin.length));
+    }
+
+    /** Returns the first column whose name matches, or -1. */
+    public int columnNamed(Predicate<String> name) {
+        for (int column = 0; column < heading.size(); column++) {
+            if (name.test(heading.get(column))) {
+                return column;
+            }
+        }
+        return -1;
+    }
+
+    /** Returns the first column with the most matching fields, or -1 if no field matches. */
+    public int columnMatchingMost(Predicate<String> field) {
+        int[] counts = new int[columns()];
+        for (CsvRow row : rows.subList(0, Math.min(rows.size(), SAMPLE_ROWS))) {
+            for (int column = 0; column < row.fields().size(); column++) {
+                counts[column] += field.test(row.field(column)) ? 1 : 0;
+            }
+        }
+        int best = -1;
+        for (int column = 0; column < counts.length; column++) {
+            best = counts[column] > (best < 0 ? 0 : counts[best]) ? column : best;
+        }
+        return best;
+    }
+
+    private int columns() {
+        return rows.stream().mapToInt(row -> row.fields().size()).max().orElse(0);
+    }
+
+    /** Whether a field looks like user@domain. */
+    public static boolean isAddress(String field) {
+        return ANY_ADDRESS.matcher(field).matches();
+    }
+
+    /** Normalizes a column name: "E-Mail" becomes email, and "Contact 2" becomes contact. */
+    private static String name(String field) {
+        return field.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}]", "");
+    }
+
+    /**
+     * Returns the separator from Excel's "sep=" line if there is one. Otherwise picks the one that gives the most rows
+     * with an address and other fields.
+     */
+    private static char separator(String text) {
+        int offset = text.startsWith("\"") ? 1 : 0;
+        if (text.startsWith(SEPARATOR_IS, offset) && text.length() > offset + SEPARATOR_IS.length()) {
+            return text.charAt(offset + SEPARATOR_IS.length());
+        }
+        char best = SEPARATORS[0];
+        int bestScore = -1;
+        for (char separator : SEPARATORS) {
+            CsvParser records = new CsvParser(text, separator);
+            int score = 0;
+            CsvRow row = records.next();
+            for (int i = 0; row != null && i < SAMPLE_ROWS; i++, row = records.next()) {
+                boolean address = row.fields().stream().anyMatch(CsvTable::isAddress);
+                score += row.fields().size() < 2 ? 0 : address ? SAMPLE_ROWS : 1;
+            }
+            if (score > bestScore) {
+                best = separator;
+                bestScore = score;
+            }
+        }
+        return best;
+    }
+}

@@ -1,0 +1,76 @@
+package org.trestle.auth.csv;
+
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+
+/** Decodes and trims the text of an imported file. */
+public final class TextDecoder {
+    /** The advice for a file whose encoding cannot be detected. */
+    public static final String ADVICE = "save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 FILE";
+
+    /** Zero-width spaces and the control characters of the Unicode bidirectional algorithm (UAX #9). */
+    private static final String INVISIBLE =
+            "\u200B\u2060\uFEFF\u061C\u200E\u200F\u202A\u202B\u202C\u202D\u202E\u2066\u2067\u2068\u2069";
+
+    private static final char REPLACEMENT = '\uFFFD';
+    private static final int SAMPLE_BYTES = 4096;
+
+    private TextDecoder() {}
+
+    /**
+     * Decodes UTF-8, or UTF-16 if a byte order mark or the zero bytes of ASCII characters indicate it. Windows-1252 and
+     * similar code pages cannot be told apart, so they are never guessed. Their non-ASCII characters become U+FFFD; see
+     * {@link #isFullyDecoded}.
+     */
+    public static String decode(byte[] file) {
+        Charset encoding = encoding(file);
+        String text = new String(file, encoding);
+        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+    }
+
+    /** Returns whether every character was decoded. */
+    public static boolean isFullyDecoded(String text) {
+        return text.indexOf(REPLACEMENT) < 0;
+    }
+
+    /** Removes surrounding whitespace and direction marks, which are often copied along from other programs. */
+    public static String trim(String text) {
+        int from = 0;
+        int to = text.length();
+        while (from < to && isInvisible(text.charAt(from))) {
+            from++;
+        }
+        while (to > from && isInvisible(text.charAt(to - 1))) {
+            to--;
+        }
+        return text.substring(from, to);
+    }
+
+    /**
+     * Returns whether the character is invisible at the edge of a text. Joiners are excluded, because they affect their
+     * neighbours.
+     */
+    static boolean isInvisible(char character) {
+        return Character.isWhitespace(character)
+                || Character.isSpaceChar(character)
+                || INVISIBLE.indexOf(character) >= 0;
+    }
+
+    private static Charset encoding(byte[] file) {
+        if (file.length >= 2 && file[0] == (byte) 0xFF && file[1] == (byte) 0xFE) {
+            return StandardCharsets.UTF_16LE;
+        }
+        if (file.length >= 2 && file[0] == (byte) 0xFE && file[1] == (byte) 0xFF) {
+            return StandardCharsets.UTF_16BE;
+        }
+        int pairs = Math.min(file.length, SAMPLE_BYTES) / 2;
+        int[] zeros = new int[2];
+        for (int i = 0; i < 2 * pairs; i++) {
+            zeros[i % 2] += file[i] == 0 ? 1 : 0;
+        }
+        if (zeros[0] == 0 && 2 * zeros[1] > pairs) {
+            return StandardCharsets.UTF_16LE;
+        }
+        return zeros[1] == 0 && 2 * zeros[0] > pairs ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_8;
+    }
+}

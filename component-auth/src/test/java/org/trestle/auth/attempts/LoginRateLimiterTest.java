@@ -1,0 +1,157 @@
+package org.trestle.auth.attempts;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+final class LoginRateLimiterTest {
+    private static final AttemptLimits LIMITS = new AttemptLimits(
+            new FailureRate(20, Duration.ofSeconds(10)),
+            new FailureRate(3, Duration.ofMinutes(1)),
+            new FailureRate(9, Duration.ofMinutes(1)),
+            1000);
+    private static final String ALICE = "alice@trestle.test";
+
+    private long now = Long.MAX_VALUE - 1_000_000; // the clock overflows during the test
+    private final LoginRateLimiter attempts = new LoginRateLimiter(LIMITS, () -> now);
+
+    @Test
+    void anAddressHasThreeFailuresForAnAccountAndGetsOneBackEachMinute() {
+        for (int i = 0; i < 3; i++) {
+            assertTrue(wrong("192.0.2.66", ALICE));
+        }
+        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        assertEquals(1, attempts.refusedAccounts());
+        pass(Duration.ofSeconds(59));
+        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        pass(Duration.ofSeconds(2));
+        assertTrue(wrong("192.0.2.66", ALICE));
+        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+        assertTrue(attempt("192.0.2.66").tryAcquire("bob@trestle.test"), "another account");
+        assertTrue(attempt("192.0.2.7").tryAcquire(ALICE), "another address");
+    }
+
+    @Test
+    void parallelAttemptsCannotExceedTheLimit() {
+        for (int i = 0; i < 3; i++) {
+            assertTrue(attempt("192.0.2.66").tryAcquire(ALICE));
+        }
+        assertFalse(attempt("192.0.2.66").tryAcquire(ALICE));
+    }
+
+    @Test
+    void rightPasswordsCostNothingAndForgiveMistakes() {
+        for (int i = 0; i < 1000; i++) {
+            assertTrue(right("192.0.2.7", ALICE));
+        }
+        assertTrue(wrong("192.0.2.7", ALICE));
+        assertTrue(wrong("192.0.2.7", ALICE));
+        assertTrue(right("192.0.2.7", ALICE));
+        for (int i = 0; i < 3; i++) {
+            assertTrue(wrong("192.0.2.7", ALICE));
+        }
+        assertFalse(attempt("192.0.2.7").tryAcquire(ALICE));
+    }
+
+    @Test
+    void cancelledAttemptsAreNotCounted() {
+        for (int i = 0; i < 1000; i++) {
+            LoginRateLimiter.Attempt attempt = attempt("192.0.2.7");
+            assertTrue(attempt.tryAcquire(ALICE));
+            attempt.cancelled();
+        }
+    }
+
+    @Test
+    void anAddressThatTriesManyAccountsHasToWait() {
+        for (int i = 0; i < 20; i++) {
+            assertTrue(wrong("192.0.2.66", "user" + i + "@trestle.test"));
+        }
+        assertFalse(attempt("192.0.2.66").tryAcquire("user20@trestle.test"));
+        assertEquals(1, attempts.refusedAddresses());
+        assertTrue(right("192.0.2.7", "user20@trestle.test"));
+        pass(Duration.ofSeconds(11));
+        assertTrue(wrong("192.0.2.66", "user20@trestle.test"));
+        assertFalse(attempt("192.0.2.66").tryAcquire("user21@trestle.test"));
+        pass(Duration.ofDays(1));
+        assertTrue(attempt("192.0.2.66").tryAcquire("user21@trestle.test"));
+    }
+
+    @Test
+    void aNetworkOfIpv6IsOneAddress() {
+        for (int i = 0; i < 3; i++) {
+            assertTrue(wrong("2001:db8:0:1::" + i, ALICE));
+        }
+        assertFalse(attempt("2001:db8:0:1:ffff::1").tryAcquire(ALICE));
+        assertTrue(attempt("2001:db8:0:2::1").tryAcquire(ALICE));
+    }
+
+    @Test
+    void manyAddressesThatGuessAtOneAccountHaveOneTryEachAndItsOwnerGetsIn() {
+        for (int i = 0; i < 9; i++) {
+            assertTrue(wrong("192.0.2." + i, ALICE));
+        }
+        for (int i = 100; i < 200; i++) {
+            assertTrue(wrong("192.0.2." + i, ALICE));
+            assertFalse(attempt("192.0.2." + i).tryAcquire(ALICE));
+        }
+        assertTrue(right("198.51.100.7", ALICE));
+        assertTrue(right("198.51.100.7", ALICE));
+        pass(Duration.ofMinutes(10));
+        assertTrue(wrong("192.0.2.66", ALICE), "the storm is over, however many there were");
+        assertTrue(wrong("192.0.2.66", ALICE));
+    }
+
+    @Test
+    void theCountersAreBounded() {
+        for (int i = 0; i < 5000; i++) {
+            wrong("10." + i / 65536 + "." + i / 256 % 256 + "." + i % 256, "user" + i + "@trestle.test");
+        }
+        assertTrue(attempts.evicted() >= 3 * 4000, "forgotten " + attempts.evicted());
+        assertTrue(wrong("10.0.19.135", "user4999@trestle.test"));
+        assertTrue(wrong("10.0.19.135", "user4999@trestle.test"));
+        assertFalse(attempt("10.0.19.135").tryAcquire("user4999@trestle.test"), "the newest are not forgotten");
+    }
+
+    @Test
+    void limitsAreChecked() {
+        assertThrows(IllegalArgumentException.class, () -> new FailureRate(0, Duration.ofSeconds(1)));
+        assertThrows(IllegalArgumentException.class, () -> new FailureRate(1, Duration.ZERO));
+    }
+
+    private boolean wrong(String address, String jid) {
+        LoginRateLimiter.Attempt attempt = attempt(address);
+        boolean taken = attempt.tryAcquire(jid);
+        if (taken) {
+            attempt.failed();
+        }
+        return taken;
+    }
+
+    private boolean right(String address, String jid) {
+        LoginRateLimiter.Attempt attempt = attempt(address);
+        boolean taken = attempt.tryAcquire(jid);
+        if (taken) {
+            attempt.succeeded();
+        }
+        return taken;
+    }
+
+    private LoginRateLimiter.Attempt attempt(String address) {
+        try {
+            return attempts.begin(InetAddress.getByName(address));
+        } catch (UnknownHostException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+
+    private void pass(Duration time) {
+        now += time.toNanos();
+    }
+}

@@ -1,0 +1,63 @@
+package org.trestle.deploy.bench.turn;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Finds the coturn installations to measure. Each executable is used once regardless of its name, even if two have the
+ * same version.
+ */
+final class CoturnFinder {
+    private static final String PROGRAM = "turnserver";
+
+    private CoturnFinder() {}
+
+    /** Returns the executables in the usual locations: Debian's package, then a local build, then the path. */
+    static List<Path> usual(String path) {
+        return Stream.concat(
+                        Stream.of("/usr/bin", "/usr/local/bin"),
+                        Stream.of(path.split(":")).filter(part -> !part.isEmpty()))
+                .map(directory -> Path.of(directory, PROGRAM))
+                .filter(Files::isExecutable)
+                .toList();
+    }
+
+    /**
+     * Returns the servers to measure, in order.
+     *
+     * @param usual discovered executables; those that do not run are skipped
+     * @param named explicitly requested executables; one that is not coturn causes an {@link IllegalArgumentException}
+     */
+    static List<CoturnServer> of(List<Path> usual, List<Path> named, Path scratch) throws IOException {
+        Set<Path> programs = new LinkedHashSet<>();
+        for (Path program : usual) {
+            if (!CoturnServer.release(program).isEmpty()) {
+                programs.add(program.toRealPath());
+            }
+        }
+        for (Path program : named) {
+            if (!Files.isExecutable(program) || CoturnServer.release(program).isEmpty()) {
+                throw new IllegalArgumentException(
+                        program + " is no turnserver: \"" + program + " --version\" should tell its release");
+            }
+            programs.add(program.toRealPath());
+        }
+        List<CoturnServer> all = new ArrayList<>();
+        Set<String> names = new LinkedHashSet<>();
+        for (Path program : programs) {
+            String name = "coturn " + CoturnServer.release(program);
+            String other = name;
+            for (int i = 2; !names.add(other); i++) {
+                other = name + " (" + i + ")";
+            }
+            all.add(new CoturnServer(program, other, scratch.resolve("coturn-" + all.size())));
+        }
+        return all;
+    }
+}

@@ -1,0 +1,52 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A room and its logged-in users, who are spread evenly over the server's nodes. */
+final class BenchmarkRoom {
+    private static final String OPEN =
+            "<iq type='set' id='o' to='%s'><query xmlns='http://jabber.org/protocol/muc#owner'>"
+                    + "<x xmlns='jabber:x:data' type='submit'/></query></iq>";
+
+    private final String jid;
+    private final List<LoadStream> occupants = new ArrayList<>();
+
+    BenchmarkRoom(XmppLoad load, XmppBenchmarkServer server, String name, int occupants) throws IOException {
+        this.jid = name + "@" + XmppBenchmarkServer.ROOMS;
+        List<java.net.InetSocketAddress> nodes = server.clientsOfAll();
+        for (int i = 0; i < occupants; i++) {
+            this.occupants.add(load.login(nodes.get(i % nodes.size()), ClientTransport.PLAIN, "u" + i, name));
+        }
+    }
+
+    String jid() {
+        return jid;
+    }
+
+    List<LoadStream> occupants() {
+        return occupants;
+    }
+
+    /** Joins with the first user and unlocks the room for the others. */
+    void open() throws IOException {
+        enter(0);
+        occupants.get(0).request(OPEN.formatted(jid), "result");
+    }
+
+    /** Joins with one user and waits for the subject, which is the last stanza that a new occupant receives. */
+    void enter(int person) throws IOException {
+        occupants.get(person).request(presence(person), "<subject");
+        occupants.get(person).request("", "</message>");
+    }
+
+    String presence(int person) {
+        return "<presence to='" + jid + "/p" + person + "'><x xmlns='http://jabber.org/protocol/muc'>"
+                + "<history maxstanzas='0'/></x></presence>";
+    }
+
+    String leaving(int person) {
+        return "<presence type='unavailable' to='" + jid + "/p" + person + "'/>";
+    }
+}

@@ -1,0 +1,31 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.net.InetSocketAddress;
+
+/** The transport that clients use. */
+enum ClientTransport {
+    PLAIN("plain"),
+    /** STARTTLS on the client port. */
+    TLS("TLS"),
+    /** WebSocket over HTTPS (RFC 7395). */
+    WEB_SOCKET("WebSocket");
+
+    private final String title;
+
+    ClientTransport(String title) {
+        this.title = title;
+    }
+
+    String title() {
+        return title;
+    }
+
+    InetSocketAddress to(XmppBenchmarkServer server) {
+        return this == WEB_SOCKET ? server.webSockets() : server.clients();
+    }
+
+    /** Returns the address of another node, if there is one. */
+    InetSocketAddress toOther(XmppBenchmarkServer server) {
+        return this == WEB_SOCKET ? server.webSockets() : server.otherClients();
+    }
+}

@@ -1,0 +1,211 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.trestle.deploy.bench.ServerProcess;
+
+/** Runs Debian's ejabberd with its usual modules and without rate limits. */
+final class EjabberdServer implements XmppBenchmarkServer {
+    private static final int CLIENTS = 27222;
+    private static final int COMPONENTS = 27223;
+    private static final int HTTP = 27280;
+    private static final int WEB = 27443;
+
+    private final Path directory;
+    private final ServerProcess process = new ServerProcess();
+    private final HttpClient http = HttpClient.newHttpClient();
+    private boolean rostersCreated;
+
+    EjabberdServer(Path directory) {
+        this.directory = directory;
+    }
+
+    @Override
+    public String name() {
+        return "ejabberd";
+    }
+
+    @Override
+    public String version() {
+        return ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", "ejabberd");
+    }
+
+    @Override
+    public void start() throws IOException {
+        ServerProcess.recreateDirectory(directory);
+        Files.createDirectories(directory.resolve("spool"));
+        Path key = directory.resolve("bench.key");
+        Path certificate = directory.resolve("bench.crt");
+        Path both = directory.resolve("bench.pem");
+        SelfSignedCertificate.make(key, certificate, DOMAIN);
+        SelfSignedCertificate.join(key, certificate, both);
+        Path config = directory.resolve("ejabberd.yml");
+        Files.writeString(
+                config, String.format(Locale.ROOT, """
+                hosts: ["%1$s"]
+                loglevel: warning
+                certfiles: ["%2$s"]
+                auth_password_format: scram
+                api_permissions:
+                  "all":
+                    from: mod_http_api
+                    who: all
+                    what: "*"
+                listen:
+                  - { port: %3$d, ip: "127.0.0.1", module: ejabberd_c2s, starttls: true, starttls_required: false,
+                      max_stanza_size: 262144, backlog: 1024 }
+                  - port: %4$d
+                    ip: "127.0.0.1"
+                    module: ejabberd_service
+                    global_routes: false
+                    access: all
+                    hosts:
+                      "bridge1.%1$s": { password: "%5$s" }
+                      "bridge2.%1$s": { password: "%5$s" }
+                  - { port: %6$d, ip: "127.0.0.1", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
+                  - { port: %7$d, ip: "127.0.0.1", module: ejabberd_http, tls: true,
+                      request_handlers: { /xmpp-websocket: ejabberd_http_ws } }
+                shaper_rules: { max_user_sessions: 100000 }
+                modules:
+                  mod_adhoc: {}
+                  mod_admin_extra: {}
+                  mod_blocking: {}
+                  mod_caps: {}
+                  mod_carboncopy: {}
+                  mod_client_state: {}
+                  mod_disco: {}
+                  mod_http_api: {}
+                  mod_last: {}
+                  mod_muc: { max_users: 1000, default_room_options: { max_users: 1000 } }
+                  mod_offline: {}
+                  mod_ping: {}
+                  mod_privacy: {}
+                  mod_private: {}
+                  mod_pubsub: { plugins: [flat, pep] }
+                  mod_roster: { versioning: true }
+                  mod_stream_mgmt: {}
+                  mod_vcard: {}
+                  mod_version: {}
+                """, DOMAIN, both, CLIENTS, COMPONENTS, SECRET, HTTP, WEB));
+        Path log = directory.resolve("log");
+        // Bypass ejabberdctl, which switches the user and lowers the limit on open files.
+        ProcessBuilder builder = new ProcessBuilder(
+                "erl",
+                "-noinput",
+                "-sname",
+                "bench@localhost",
+                "-pa",
+                libraries(),
+                "-mnesia",
+                "dir",
+                "\"" + directory.resolve("spool") + "\"",
+                "-ejabberd",
+                "config",
+                "\"" + config + "\"",
+                "-s",
+                "ejabberd",
+                "+K",
+                "true",
+                "+P",
+                "250000");
+        builder.environment().put("EJABBERD_CONFIG_PATH", config.toString());
+        builder.environment()
+                .put("EJABBERD_LOG_PATH", directory.resolve("ejabberd.log").toString());
+        builder.environment().put("HOME", directory.toString());
+        builder.environment().put("ERL_MAX_PORTS", "65536");
+        process.start(builder, log);
+        process.awaitPort(new InetSocketAddress("127.0.0.1", HTTP));
+        process.awaitPort(clients());
+        process.awaitPort(components());
+        rostersCreated = false;
+        for (String name : XmppBenchmarkServer.accounts()) {
+            call("register", "{\"user\":\"%s\",\"host\":\"%s\",\"password\":\"%s\"}".formatted(name, DOMAIN, PASSWORD));
+        }
+    }
+
+    @Override
+    public void createRosters() throws IOException {
+        if (rostersCreated) {
+            return;
+        }
+        Path file = directory.resolve("roster");
+        for (int i = 0; i < RosterAccounts.COUNT; i++) {
+            Files.writeString(file, roster(i));
+            call(
+                    "push_roster",
+                    "{\"file\":\"%s\",\"user\":\"%s\",\"host\":\"%s\"}"
+                            .formatted(file, RosterAccounts.name(i), DOMAIN));
+        }
+        rostersCreated = true;
+    }
+
+    /** Returns a roster as the Erlang term that push_roster reads: user, server, group and name. */
+    private static String roster(int number) {
+        return RosterAccounts.of(number).stream()
+                .map(contact -> "{\"%s\", \"%s\", \"\", \"\"}".formatted(RosterAccounts.name(contact), DOMAIN))
+                .collect(Collectors.joining(",\n", "[", "].\n"));
+    }
+
+    private static String libraries() throws IOException {
+        try (Stream<Path> roots = Files.walk(Path.of("/usr/lib"), 4)) {
+            return roots.filter(path -> path.getFileName().toString().matches("ejabberd-[0-9.]+"))
+                    .map(path -> path.resolve("ebin"))
+                    .filter(Files::isDirectory)
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("ejabberd is not installed: apt-get install ejabberd"))
+                    .toString();
+        }
+    }
+
+    private void call(String command, String arguments) throws IOException {
+        try {
+            HttpResponse<String> answer = http.send(
+                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + HTTP + "/api/" + command))
+                            .header("Content-Type", "application/json")
+                            .POST(HttpRequest.BodyPublishers.ofString(arguments))
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+            if (answer.statusCode() != 200) {
+                throw new IOException(command + " " + arguments + ": " + answer.statusCode() + " " + answer.body());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException(interrupted);
+        }
+    }
+
+    @Override
+    public void stop() throws IOException {
+        process.stop();
+    }
+
+    @Override
+    public List<Long> processes() {
+        return process.ids();
+    }
+
+    @Override
+    public InetSocketAddress clients() {
+        return new InetSocketAddress("127.0.0.1", CLIENTS);
+    }
+
+    @Override
+    public InetSocketAddress webSockets() {
+        return new InetSocketAddress("127.0.0.1", WEB);
+    }
+
+    @Override
+    public InetSocketAddress components() {
+        return new InetSocketAddress("127.0.0.1", COMPONENTS);
+    }
+}

@@ -1,0 +1,43 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.List;
+import org.trestle.deploy.bench.ResourceUsage;
+
+/**
+ * Waits for JIT compilation, which is a one-time cost rather than a cost per message. Three nodes on two busy cores
+ * need a minute.
+ */
+final class JitWarmUp {
+    private static final int POLL_SECONDS = 4;
+    private static final int MAX_SECONDS = 80;
+    private static final double QUIET_SHARE = 0.03;
+
+    /** The description of this step for the results page. */
+    static final String METHOD = "Message workloads warm up until JIT compilation uses less than "
+            + Math.round(100 * QUIET_SHARE) + " % of the server's CPU time, for at most " + MAX_SECONDS + " s more.";
+
+    private JitWarmUp() {}
+
+    /**
+     * Continues the load until the compilers are almost idle. Returns immediately for a server without a JIT compiler.
+     */
+    static void await(XmppLoad load, List<Long> processes) throws IOException {
+        for (int seconds = 0; seconds < MAX_SECONDS; seconds += POLL_SECONDS) {
+            long compiling = micros(processes);
+            if (compiling == 0) {
+                return;
+            }
+            long all = ResourceUsage.of(processes).cpuMicros();
+            ThroughputWorkload.after(load, POLL_SECONDS);
+            if (micros(processes) - compiling
+                    < QUIET_SHARE * (ResourceUsage.of(processes).cpuMicros() - all)) {
+                return;
+            }
+        }
+    }
+
+    private static long micros(List<Long> processes) throws IOException {
+        return ResourceUsage.threadMicros(processes, "CompilerThre");
+    }
+}

@@ -1,0 +1,140 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.trestle.deploy.bench.ServerProcess;
+
+/** Runs Debian's Prosody with its usual modules. */
+final class ProsodyServer implements XmppBenchmarkServer {
+    private static final int CLIENTS = 26222;
+    private static final int COMPONENTS = 26223;
+    private static final int WEB = 26443;
+
+    private final Path directory;
+    private final ServerProcess process = new ServerProcess();
+
+    ProsodyServer(Path directory) {
+        this.directory = directory;
+    }
+
+    @Override
+    public String name() {
+        return "Prosody";
+    }
+
+    @Override
+    public String version() {
+        return ServerProcess.outputOrEmpty("dpkg-query", "-W", "-f", "${Version}", "prosody");
+    }
+
+    @Override
+    public void start() throws IOException {
+        ServerProcess.recreateDirectory(directory);
+        // Write the accounts in Prosody's own format: one file per user, in the domain's directory.
+        Path accounts = Files.createDirectories(directory.resolve("data/bench%2etest/accounts"));
+        for (String name : XmppBenchmarkServer.accounts()) {
+            Files.writeString(
+                    accounts.resolve(name + ".dat"), "return {\n\t[\"password\"] = \"" + PASSWORD + "\";\n};\n");
+        }
+        Path rosters = Files.createDirectories(accounts.resolveSibling("roster"));
+        for (int i = 0; i < RosterAccounts.COUNT; i++) {
+            Files.writeString(rosters.resolve(RosterAccounts.name(i) + ".dat"), roster(i));
+        }
+        Path key = directory.resolve("bench.key");
+        Path certificate = directory.resolve("bench.crt");
+        SelfSignedCertificate.make(key, certificate, DOMAIN);
+        Path config = directory.resolve("prosody.cfg.lua");
+        Files.writeString(
+                config,
+                String.format(
+                        Locale.ROOT,
+                        """
+                run_as_root = true
+                data_path = "%1$s/data"
+                pidfile = "%1$s/pid"
+                log = { warn = "%1$s/prosody.log" }
+                interfaces = { "127.0.0.1" }
+                c2s_ports = { %2$d }
+                s2s_ports = { }
+                component_ports = { %3$d }
+                component_interfaces = { "127.0.0.1" }
+                http_ports = { }
+                https_ports = { %8$d }
+                https_interfaces = { "127.0.0.1" }
+                https_ssl = { key = "%4$s"; certificate = "%5$s" }
+                http_default_host = "%6$s"
+                http_paths = { websocket = "/xmpp-websocket" }
+                network_settings = { tcp_backlog = 1024 }
+                modules_enabled = { "disco"; "roster"; "saslauth"; "tls"; "blocklist"; "carbons"; "limits"; "pep";
+                  "private"; "smacks"; "vcard4"; "vcard_legacy"; "ping"; "register"; "time"; "uptime"; "version"; "websocket" }
+                modules_disabled = { "s2s"; "limits" }
+                c2s_require_encryption = false
+                allow_unencrypted_plain_auth = false
+                authentication = "internal_plain"
+                ssl = { key = "%4$s"; certificate = "%5$s" }
+                VirtualHost "%6$s"
+                Component "bridge1.%6$s"
+                  component_secret = "%7$s"
+                Component "bridge2.%6$s"
+                  component_secret = "%7$s"
+                Component "%9$s" "muc"
+                """,
+                        directory,
+                        CLIENTS,
+                        COMPONENTS,
+                        key,
+                        certificate,
+                        DOMAIN,
+                        SECRET,
+                        WEB,
+                        ROOMS));
+        Path log = directory.resolve("log");
+        process.start(new ProcessBuilder("prosody", "-F", "--config", config.toString()), log);
+        process.awaitPort(clients());
+        process.awaitPort(components());
+    }
+
+    private static String roster(int number) {
+        StringBuilder text = new StringBuilder("return {\n\t[false] = { [\"version\"] = 1; [\"pending\"] = {}; };\n");
+        for (int contact : RosterAccounts.of(number)) {
+            text.append("\t[\"")
+                    .append(RosterAccounts.jid(contact))
+                    .append("\"] = { [\"subscription\"] = \"both\"; [\"groups\"] = {}; };\n");
+        }
+        return text.append("};\n").toString();
+    }
+
+    @Override
+    public void createRosters() {
+        // The roster files were written before the server started.
+    }
+
+    @Override
+    public void stop() throws IOException {
+        process.stop();
+    }
+
+    @Override
+    public List<Long> processes() {
+        return process.ids();
+    }
+
+    @Override
+    public InetSocketAddress clients() {
+        return new InetSocketAddress("127.0.0.1", CLIENTS);
+    }
+
+    @Override
+    public InetSocketAddress webSockets() {
+        return new InetSocketAddress("127.0.0.1", WEB);
+    }
+
+    @Override
+    public InetSocketAddress components() {
+        return new InetSocketAddress("127.0.0.1", COMPONENTS);
+    }
+}

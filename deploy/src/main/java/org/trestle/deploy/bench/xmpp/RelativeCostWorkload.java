@@ -1,0 +1,88 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.Workload;
+
+/** Measures one kind of traffic, and its cost relative to another kind that is measured immediately before. */
+final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
+    private final ThroughputWorkload.Kind kind;
+    private final ThroughputWorkload.Kind other;
+    private final String difference;
+    private final PerformanceTarget aim;
+    private final Predicate<XmppBenchmarkServer> suits;
+    private final ThroughputWorkload.Seconds seconds;
+
+    private RelativeCostWorkload(
+            ThroughputWorkload.Kind kind,
+            ThroughputWorkload.Kind other,
+            String difference,
+            PerformanceTarget aim,
+            Predicate<XmppBenchmarkServer> suits,
+            ThroughputWorkload.Seconds seconds) {
+        this.kind = kind;
+        this.other = other;
+        this.difference = difference;
+        this.aim = aim;
+        this.suits = suits;
+        this.seconds = seconds;
+    }
+
+    static RelativeCostWorkload webSockets(ThroughputWorkload.Seconds seconds) {
+        return new RelativeCostWorkload(
+                ThroughputWorkload.Kind.WEB_SOCKETS,
+                ThroughputWorkload.Kind.SECURED_CLIENTS,
+                "over TLS",
+                PerformanceTarget.atMost(XmppBench.OURS, 1.5),
+                server -> server.clients().equals(server.otherClients()),
+                seconds);
+    }
+
+    /** Measures the cost of resumption. In a cluster, each resumable session is replicated to a standby node. */
+    static RelativeCostWorkload resumable(ThroughputWorkload.Seconds seconds) {
+        return new RelativeCostWorkload(
+                ThroughputWorkload.Kind.RESUMABLE,
+                ThroughputWorkload.Kind.CLIENTS,
+                "without resumption",
+                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, 2.2),
+                server -> !server.name().equals(XmppBench.OURS_ON_TWO),
+                seconds);
+    }
+
+    @Override
+    public String title() {
+        return kind.title();
+    }
+
+    @Override
+    public String unit() {
+        return "CPU µs/message";
+    }
+
+    @Override
+    public int seconds() {
+        return 2 * seconds.all();
+    }
+
+    @Override
+    public boolean appliesTo(XmppBenchmarkServer server) {
+        return suits.test(server);
+    }
+
+    @Override
+    public Sample run(XmppBenchmarkServer server) throws IOException {
+        Sample before = new ThroughputWorkload(other, seconds).run(server);
+        Sample sample = new ThroughputWorkload(kind, seconds).run(server);
+        return new Sample(
+                sample.value(),
+                sample.note(),
+                new SecondaryResult(
+                        "CPU relative to the same workload " + difference,
+                        sample.value() / before.value(),
+                        String.format(Locale.ROOT, "%.2f µs %s", before.value(), difference),
+                        List.of(aim)));
+    }
+}

@@ -1,0 +1,109 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.Workload;
+
+/**
+ * One of 200 occupants sends room messages, with ten in flight. A message is complete when all occupants have received
+ * it.
+ */
+final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
+    private static final int OCCUPANTS = 200;
+    private static final int WINDOW = 10;
+    private static final int WARM_MINUTES = 2;
+    private static final double AIM = 2;
+    private static final double SHARE = 0.25;
+
+    private final ThroughputWorkload.Seconds seconds;
+
+    RoomMessageWorkload(ThroughputWorkload.Seconds seconds) {
+        this.seconds = seconds;
+    }
+
+    @Override
+    public String title() {
+        return "a room of " + OCCUPANTS + " occupants";
+    }
+
+    @Override
+    public String unit() {
+        return "CPU µs/delivered message";
+    }
+
+    @Override
+    public int seconds() {
+        return seconds.all() + 60 * WARM_MINUTES + 5;
+    }
+
+    @Override
+    public boolean appliesTo(XmppBenchmarkServer server) {
+        return !server.name().equals(XmppBench.OURS_ON_TWO);
+    }
+
+    @Override
+    public List<PerformanceTarget> targets() {
+        return List.of(
+                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, AIM),
+                PerformanceTarget.ofBest(XmppBench.OURS_ON_THREE, SHARE, "Prosody", "ejabberd"));
+    }
+
+    @Override
+    public Sample run(XmppBenchmarkServer server) throws IOException {
+        try (XmppLoad load = new XmppLoad()) {
+            BenchmarkRoom room = new BenchmarkRoom(load, server, "talk", OCCUPANTS);
+            room.open();
+            for (int i = 1; i < OCCUPANTS; i++) {
+                room.enter(i);
+            }
+            ThroughputWorkload.after(load, 1);
+            WindowedFlow lane = new WindowedFlow(room.occupants().get(0), message(room.jid()), WINDOW, null);
+            int[] readers = new int[WINDOW + 1]; // The number of recipients so far, for each message in flight.
+            for (LoadStream reader : room.occupants()) {
+                long[] read = {0};
+                reader.count(messages -> {
+                    int over = 0;
+                    for (int i = 0; i < messages; i++) {
+                        int message = (int) (read[0]++ % readers.length);
+                        if (++readers[message] == OCCUPANTS) {
+                            readers[message] = 0;
+                            over++;
+                        }
+                    }
+                    if (over > 0) {
+                        lane.arrived(over);
+                    }
+                });
+            }
+            ThroughputWorkload.on(load, lane::open);
+            for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
+                ThroughputWorkload.after(load, 60);
+                room.occupants()
+                        .forEach(each -> each.write(" ")); // A client that is silent for minutes would be disconnected.
+            }
+            JitWarmUp.await(load, server.processes());
+            long before = ThroughputWorkload.on(load, List.of(lane));
+            ResourceUsage start = ResourceUsage.of(server.processes());
+            long from = System.nanoTime();
+            ThroughputWorkload.after(load, seconds.measured());
+            long messages = (ThroughputWorkload.on(load, List.of(lane)) - before) * OCCUPANTS;
+            long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
+            double rate = messages / ((System.nanoTime() - from) / 1e9);
+            ThroughputWorkload.on(load, lane::stop);
+            ThroughputWorkload.awaitDelivery(load, List.of(lane));
+            ThroughputWorkload.on(load, lane::release);
+            if (messages == 0) {
+                throw new IOException("no message arrived");
+            }
+            return new Sample((double) micros / messages, String.format(Locale.ROOT, "%,.0f messages/s", rate));
+        }
+    }
+
+    private static String message(String room) {
+        return "<message to='" + room + "' type='groupchat' id='m1'><body>" + ThroughputWorkload.BODY
+                + "</body></message>";
+    }
+}

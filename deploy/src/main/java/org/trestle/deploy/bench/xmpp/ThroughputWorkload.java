@@ -1,0 +1,256 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.Workload;
+
+/** Measures messages at maximum throughput, with 50 flows that each have ten messages in flight. */
+final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
+    static final int PAIRS = 50;
+    private static final int WINDOW = 10;
+
+    /** The number of messages between acknowledgements. */
+    private static final int MESSAGES_PER_ACK = 50;
+
+    private static final double OF_TWO_NODES = 2.2;
+    static final String BODY = "x".repeat(64);
+
+    /** Enables a resumable session (XEP-0198 3). */
+    static final String ENABLE = "<enable xmlns='urn:xmpp:sm:3' resume='true'/>";
+
+    /** The types of sender and receiver. */
+    enum Kind {
+        CLIENTS("client to client, plain", 8.5),
+        RESUMABLE("client to client, resumable sessions", 8.5),
+        SECURED_CLIENTS("client to client, TLS", 10),
+        WEB_SOCKETS("WebSocket to WebSocket", 15),
+        COMPONENT_TO_CLIENTS("component to client, plain", 7),
+        CLIENTS_TO_COMPONENT("client to component, plain", 7),
+        COMPONENTS("component to component", 4.5);
+
+        private final String title;
+        private final double aim;
+
+        Kind(String title, double aim) {
+            this.title = title;
+            this.aim = aim;
+        }
+
+        String title() {
+            return title;
+        }
+    }
+
+    /** The durations of the warm-up and the measurement. */
+    record Seconds(int warm, int measured) {
+        int all() {
+            return warm + measured + 1;
+        }
+    }
+
+    private final Kind kind;
+    private final Seconds seconds;
+
+    ThroughputWorkload(Kind kind, Seconds seconds) {
+        this.kind = kind;
+        this.seconds = seconds;
+    }
+
+    @Override
+    public String title() {
+        return kind.title;
+    }
+
+    @Override
+    public String unit() {
+        return "CPU µs/message";
+    }
+
+    @Override
+    public int seconds() {
+        return seconds.all();
+    }
+
+    @Override
+    public boolean appliesTo(XmppBenchmarkServer server) {
+        return server.takesAllTraffic() || kind == Kind.CLIENTS || kind == Kind.RESUMABLE;
+    }
+
+    @Override
+    public List<PerformanceTarget> targets() {
+        return List.of(
+                PerformanceTarget.atMost(XmppBench.OURS, kind.aim),
+                PerformanceTarget.ofBest(XmppBench.OURS_ON_TWO, OF_TWO_NODES, XmppBench.OURS));
+    }
+
+    @Override
+    public Sample run(XmppBenchmarkServer server) throws IOException {
+        try (XmppLoad load = new XmppLoad()) {
+            List<WindowedFlow> lanes = lanes(load, server);
+            on(load, () -> lanes.forEach(WindowedFlow::open));
+            after(load, seconds.warm());
+            JitWarmUp.await(load, server.processes());
+            long before = on(load, lanes);
+            ResourceUsage start = ResourceUsage.of(server.processes());
+            long from = System.nanoTime();
+            after(load, seconds.measured());
+            long messages = on(load, lanes) - before;
+            long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
+            double rate = messages / ((System.nanoTime() - from) / 1e9);
+            on(load, () -> lanes.forEach(WindowedFlow::stop));
+            awaitDelivery(load, lanes);
+            on(load, () -> lanes.forEach(WindowedFlow::release));
+            if (messages == 0) {
+                throw new IOException("no message arrived");
+            }
+            return new Sample((double) micros / messages, String.format(Locale.ROOT, "%,.0f messages/s", rate));
+        }
+    }
+
+    private List<WindowedFlow> lanes(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+        return switch (kind) {
+            case CLIENTS -> pairs(load, server, ClientTransport.PLAIN, null);
+            case RESUMABLE -> resumable(load, server);
+            case SECURED_CLIENTS -> pairs(load, server, ClientTransport.TLS, null);
+            case WEB_SOCKETS -> pairs(load, server, ClientTransport.WEB_SOCKET, null);
+            case COMPONENT_TO_CLIENTS -> fromComponent(load, server);
+            case CLIENTS_TO_COMPONENT -> toComponent(load, server);
+            case COMPONENTS -> betweenComponents(load, server);
+        };
+    }
+
+    /** Connects 50 pairs of clients, each with one sender and one receiver. */
+    static List<WindowedFlow> pairs(
+            XmppLoad load,
+            XmppBenchmarkServer server,
+            ClientTransport transport,
+            @org.jspecify.annotations.Nullable LatencyHistogram latencies)
+            throws IOException {
+        List<WindowedFlow> lanes = new ArrayList<>();
+        for (int i = 0; i < PAIRS; i++) {
+            LoadStream sender = load.client(transport.to(server), transport, i, "s");
+            LoadStream receiver = load.client(transport.toOther(server), transport, PAIRS + i, "r");
+            WindowedFlow lane = new WindowedFlow(
+                    sender, message("", user(PAIRS + i, "r")), latencies == null ? WINDOW : 4096, latencies);
+            receiver.count(lane::arrived);
+            lanes.add(lane);
+        }
+        return lanes;
+    }
+
+    /** Like {@link #pairs}, with stream management: receivers send acknowledgements, and senders request them. */
+    private static List<WindowedFlow> resumable(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+        List<WindowedFlow> lanes = new ArrayList<>();
+        for (int i = 0; i < PAIRS; i++) {
+            LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
+            LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, PAIRS + i, "r");
+            for (LoadStream stream : List.of(sender, receiver)) {
+                stream.request(ENABLE, "<enabled");
+                stream.request("", ">");
+            }
+            WindowedFlow lane = new WindowedFlow(sender, message("", user(PAIRS + i, "r")), WINDOW, null);
+            receiver.count(messages -> {
+                long before = lane.received();
+                lane.arrived(messages);
+                if (before / MESSAGES_PER_ACK != lane.received() / MESSAGES_PER_ACK) {
+                    receiver.write("<a xmlns='urn:xmpp:sm:3' h='" + lane.received() + "'/>");
+                    sender.write("<r xmlns='urn:xmpp:sm:3'/>");
+                }
+            });
+            lanes.add(lane);
+        }
+        return lanes;
+    }
+
+    private static List<WindowedFlow> fromComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+        LoadStream component = load.component(server, server.components(), 1);
+        List<WindowedFlow> lanes = new ArrayList<>();
+        for (int i = 0; i < PAIRS; i++) {
+            LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, i, "r");
+            WindowedFlow lane =
+                    new WindowedFlow(component, message("a@" + server.component(1), user(i, "r")), WINDOW, null);
+            receiver.count(lane::arrived);
+            lanes.add(lane);
+        }
+        return lanes;
+    }
+
+    private static List<WindowedFlow> toComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+        LoadStream component = load.component(server, server.otherComponents(), 1);
+        List<WindowedFlow> lanes = new ArrayList<>();
+        for (int i = 0; i < PAIRS; i++) {
+            LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
+            lanes.add(new WindowedFlow(sender, message("", "a@" + server.component(1)), WINDOW, null));
+        }
+        int[] next = {0};
+        component.count(messages -> {
+            // The sender of a message is not parsed, so the flows are credited in turn.
+            for (int i = 0; i < messages; i++) {
+                lanes.get(next[0]++ % lanes.size()).arrived(1);
+            }
+        });
+        return lanes;
+    }
+
+    private static List<WindowedFlow> betweenComponents(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+        LoadStream from = load.component(server, server.components(), 1);
+        LoadStream to = load.component(server, server.otherComponents(), 2);
+        WindowedFlow lane = new WindowedFlow(
+                from, message("a@" + server.component(1), "b@" + server.component(2)), PAIRS * WINDOW, null);
+        to.count(lane::arrived);
+        return List.of(lane);
+    }
+
+    static String user(int number, String resource) {
+        return "u" + number + "@" + XmppBenchmarkServer.DOMAIN + "/" + resource;
+    }
+
+    private static String message(String from, String to) {
+        return "<message" + (from.isEmpty() ? "" : " from='" + from + "'") + " to='" + to
+                + "' type='chat' id='m1'><body>" + BODY + "</body></message>";
+    }
+
+    static void on(XmppLoad load, Runnable task) throws IOException {
+        LoadStream.await(CompletableFuture.runAsync(task, load.group().next()), "the load");
+    }
+
+    static long on(XmppLoad load, List<WindowedFlow> lanes) throws IOException {
+        return LoadStream.await(
+                CompletableFuture.supplyAsync(
+                        () -> lanes.stream().mapToLong(WindowedFlow::received).sum(),
+                        load.group().next()),
+                "the load");
+    }
+
+    /** Waits for the given time while the load continues. */
+    static void after(XmppLoad load, int seconds) throws IOException {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        load.group().next().schedule(() -> over.complete(null), seconds, TimeUnit.SECONDS);
+        LoadStream.await(over, "the load", seconds + LoadStream.TIMEOUT_SECONDS);
+    }
+
+    /** Waits until all sent messages have arrived. Throws if any were lost or duplicated. */
+    static void awaitDelivery(XmppLoad load, List<WindowedFlow> lanes) throws IOException {
+        long sent = 0;
+        long received = 0;
+        for (int seconds = 0; seconds < 10; seconds++) {
+            sent = LoadStream.await(
+                    CompletableFuture.supplyAsync(
+                            () -> lanes.stream().mapToLong(WindowedFlow::sent).sum(),
+                            load.group().next()),
+                    "the load");
+            received = on(load, lanes);
+            if (sent == received) {
+                return;
+            }
+            after(load, 1);
+        }
+        throw new IOException("sent " + sent + " messages, received " + received);
+    }
+}

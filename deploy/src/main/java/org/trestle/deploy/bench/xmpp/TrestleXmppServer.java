@@ -1,0 +1,195 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.trestle.deploy.bench.ServerProcess;
+
+/** Runs Trestle as a single node or as a cluster, with a new data directory. */
+final class TrestleXmppServer implements XmppBenchmarkServer {
+    private static final int CLIENTS = 25222;
+    private static final int COMPONENTS = 25223;
+    private static final int WEB = 25443;
+    private static final int CLUSTER = 25290;
+    private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
+
+    private final Path distribution;
+    private final Path directory;
+    private final List<ServerProcess> nodes;
+    private final boolean allTraffic;
+    private boolean rostersCreated;
+
+    /** @param nodes the number of nodes, from 1 to 3 */
+    TrestleXmppServer(Path distribution, Path directory, int nodes, boolean allTraffic) {
+        this.allTraffic = allTraffic;
+        this.distribution = distribution;
+        this.directory = directory;
+        this.nodes = Stream.generate(ServerProcess::new).limit(nodes).toList();
+    }
+
+    @Override
+    public String name() {
+        return switch (nodes.size()) {
+            case 1 -> XmppBench.OURS;
+            case 2 -> XmppBench.OURS_ON_TWO;
+            default -> XmppBench.OURS_ON_THREE;
+        };
+    }
+
+    @Override
+    public String version() {
+        return "0.1, Java " + Runtime.version().feature();
+    }
+
+    @Override
+    public void start() throws IOException {
+        ServerProcess.recreateDirectory(directory);
+        rostersCreated = false;
+        for (int i = 0; i < nodes.size(); i++) {
+            launch(i);
+        }
+        runCommand(0, "", "domain", DOMAIN);
+        if (nodes.size() > 1) {
+            runCommand(0, "", "cluster", "initialize");
+        }
+        for (int i = 1; i < nodes.size(); i++) {
+            Matcher token = TOKEN.matcher(runCommand(0, "", "cluster", "invite"));
+            if (!token.find()) {
+                throw new IOException("no token in the answer to invite");
+            }
+            runCommand(i, "", "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
+        }
+        StringBuilder users = new StringBuilder();
+        for (String name : XmppBenchmarkServer.accounts()) {
+            users.append("%s@%s,%s%n".formatted(name, DOMAIN, PASSWORD));
+        }
+        Path csv = directory.resolve("users.csv");
+        Files.writeString(csv, users);
+        runCommand(0, "", "user", "import", csv.toString());
+        for (int i = 1; i <= 2; i++) {
+            runCommand(0, SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
+        }
+    }
+
+    @Override
+    public void createRosters() throws IOException {
+        if (rostersCreated) {
+            return;
+        }
+        StringBuilder contacts = new StringBuilder();
+        for (int i = 0; i < RosterAccounts.COUNT; i++) {
+            contacts.append(RosterAccounts.jid(i));
+            RosterAccounts.of(i).forEach(contact -> contacts.append(',').append(RosterAccounts.jid(contact)));
+            contacts.append('\n');
+        }
+        Path csv = directory.resolve("contacts.csv");
+        Files.writeString(csv, contacts);
+        runCommand(0, "", "user", "import-contacts", csv.toString());
+        rostersCreated = true;
+    }
+
+    private void launch(int node) throws IOException {
+        Path config = directory.resolve("node" + node + ".conf");
+        Files.writeString(
+                config, String.format(Locale.ROOT, """
+                trestle {
+                  data = "%s"
+                  listen { address = %s, client = %d, component = %d, cluster = %d, web = %d }
+                  clients.plain-on-loopback = true
+                  limits.unauthenticated-per-address = 1000
+                  turn.enabled = false
+                }
+                """, data(node), host(node), CLIENTS, COMPONENTS, CLUSTER, WEB));
+        ServerProcess process = nodes.get(node);
+        process.start(
+                new ProcessBuilder(
+                        distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString()),
+                directory.resolve("log" + node));
+        process.awaitPort(new InetSocketAddress(host(node), COMPONENTS));
+    }
+
+    /** Returns what all nodes have logged so far. */
+    List<String> logLines() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (int node = 0; node < nodes.size(); node++) {
+            lines.addAll(Files.readAllLines(directory.resolve("log" + node)));
+        }
+        return lines;
+    }
+
+    private Path data(int node) {
+        return directory.resolve("data" + node);
+    }
+
+    private static String host(int node) {
+        return "127.0.0." + (node + 1);
+    }
+
+    private String runCommand(int node, String input, String... words) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(
+                distribution.resolve("bin/xmpp").toString(),
+                "--node",
+                data(node).toString());
+        builder.command().addAll(List.of(words));
+        return ServerProcess.run(builder, input);
+    }
+
+    @Override
+    public void stop() throws IOException {
+        for (ServerProcess node : nodes) {
+            node.stop();
+        }
+    }
+
+    @Override
+    public List<Long> processes() {
+        List<Long> all = new ArrayList<>();
+        nodes.forEach(node -> all.addAll(node.ids()));
+        return all;
+    }
+
+    @Override
+    public InetSocketAddress clients() {
+        return new InetSocketAddress(host(0), CLIENTS);
+    }
+
+    @Override
+    public InetSocketAddress webSockets() {
+        return new InetSocketAddress(host(0), WEB);
+    }
+
+    @Override
+    public InetSocketAddress components() {
+        return new InetSocketAddress(host(0), COMPONENTS);
+    }
+
+    @Override
+    public boolean takesAllTraffic() {
+        return allTraffic;
+    }
+
+    @Override
+    public InetSocketAddress otherClients() {
+        return new InetSocketAddress(host(nodes.size() - 1), CLIENTS);
+    }
+
+    @Override
+    public List<InetSocketAddress> clientsOfAll() {
+        return IntStream.range(0, nodes.size())
+                .mapToObj(node -> new InetSocketAddress(host(node), CLIENTS))
+                .toList();
+    }
+
+    @Override
+    public InetSocketAddress otherComponents() {
+        return new InetSocketAddress(host(nodes.size() - 1), COMPONENTS);
+    }
+}

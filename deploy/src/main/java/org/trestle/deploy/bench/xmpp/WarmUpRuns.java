@@ -1,0 +1,36 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+
+/** Warms up a server's JIT compiler by repeating a workload until its cost stops falling. */
+final class WarmUpRuns {
+    private static final int MIN_RUNS = 8;
+    private static final int SECONDS = 60;
+    private static final double IMPROVEMENT_THRESHOLD = 0.95;
+
+    /** Runs the workload once at full speed and returns its CPU time. */
+    interface Once {
+        double cpuMicros() throws IOException;
+    }
+
+    private WarmUpRuns() {}
+
+    /**
+     * Repeats the workload until three consecutive runs are no cheaper than earlier ones, or until the timeout. Returns
+     * the number of runs.
+     */
+    static int run(Once once) throws IOException {
+        long late = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
+        double least = Double.MAX_VALUE;
+        int alike = 0;
+        int rehearsals = 0;
+        while (System.nanoTime() < late && (alike < 3 || rehearsals < MIN_RUNS)) {
+            double micros = once.cpuMicros();
+            alike = micros > least * IMPROVEMENT_THRESHOLD ? alike + 1 : 0;
+            least = Math.min(least, micros);
+            rehearsals++;
+        }
+        return rehearsals;
+    }
+}

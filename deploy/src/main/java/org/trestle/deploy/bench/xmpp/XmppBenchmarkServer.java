@@ -1,0 +1,72 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.trestle.deploy.bench.BenchmarkServer;
+
+/**
+ * An XMPP server under test. It has the domain {@value #DOMAIN}, two components, rooms at {@value #ROOMS}, and the
+ * users u0, u1, and so on plus the {@link RosterAccounts}, all with the same password.
+ */
+public interface XmppBenchmarkServer extends BenchmarkServer {
+    String DOMAIN = "bench.test";
+    String ROOMS = "conference." + DOMAIN;
+    String PASSWORD = "benchpw1";
+    String SECRET = "s3cr3t0000000000Ab1";
+    int USERS = 1000;
+
+    /** Returns the address for clients, with or without STARTTLS. */
+    InetSocketAddress clients();
+
+    /** Returns the address for WebSocket clients, with TLS. */
+    InetSocketAddress webSockets();
+
+    /** Returns the address for components, without TLS. */
+    InetSocketAddress components();
+
+    /** Returns the address for receiving clients, which is on another node if there is one. */
+    default InetSocketAddress otherClients() {
+        return clients();
+    }
+
+    /** Returns the client address of every node. */
+    default List<InetSocketAddress> clientsOfAll() {
+        return List.of(clients());
+    }
+
+    /** Returns the address for receiving components. */
+    default InetSocketAddress otherComponents() {
+        return components();
+    }
+
+    /** Returns whether the server is measured with all kinds of traffic, rather than only client to client. */
+    default boolean takesAllTraffic() {
+        return true;
+    }
+
+    /**
+     * Creates the rosters of the {@link RosterAccounts} if necessary. This is called before they log in and is not measured.
+     */
+    void createRosters() throws IOException;
+
+    /** Returns the local parts of all accounts. */
+    static List<String> accounts() {
+        return Stream.concat(
+                        IntStream.range(0, USERS).mapToObj(i -> "u" + i),
+                        IntStream.range(0, RosterAccounts.COUNT).mapToObj(RosterAccounts::name))
+                .toList();
+    }
+
+    /** Returns the domain of component 1 or 2. */
+    default String component(int number) {
+        return "bridge" + number + "." + DOMAIN;
+    }
+
+    /** Returns the secret of component 1 or 2. */
+    default String secret(int number) {
+        return SECRET;
+    }
+}

@@ -1,0 +1,250 @@
+package org.trestle.deploy.bridge;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Kills the leader or another node with SIGKILL and prints a timeline. Meanwhile, bridges exchange stanzas and users
+ * send direct and room messages.
+ */
+final class FailoverDemo {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SEND_INTERVAL_MILLIS = 20;
+    /** Connections per bridge: one is active, and one stands by on another node. */
+    private static final int CONNECTIONS = 2;
+
+    private final Arguments arguments;
+    private final List<Path> directories;
+    private final ConcurrentLinkedQueue<Event> events = new ConcurrentLinkedQueue<>();
+    private final OperatorWrites writes;
+    private volatile long killed;
+
+    FailoverDemo(Arguments arguments) {
+        this.arguments = arguments;
+        directories = arguments.directories();
+        writes = new OperatorWrites(directories, Duration.ofMillis(50));
+    }
+
+    /** A line of the timeline. */
+    private record Event(long millis, String text) {}
+
+    /** Returns true if all bridges resumed their exchange and nothing was lost. */
+    boolean run() throws IOException, InterruptedException {
+        try (BridgeTraffic traffic =
+                        new BridgeTraffic(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
+                UserTraffic people = new UserTraffic(
+                        arguments.secrets("people"),
+                        arguments.required("room"),
+                        arguments.addresses("clients"),
+                        this::event)) {
+            people.connect();
+            traffic.connect();
+            if (!await(() -> people.isFullyConnected() && traffic.isFullyConnected())) {
+                System.out.println("FAILURE: not everybody can log in; is the cluster up?");
+                return false;
+            }
+            pause(500); // Wait until all users have joined the room.
+            people.resetCounts();
+            people.send(SEND_INTERVAL_MILLIS);
+            traffic.send(SEND_INTERVAL_MILLIS);
+            traffic.exchanges().forEach(exchange -> exchange.mark(0));
+            if (!await(() -> exchanging(traffic))) {
+                System.out.println("FAILURE: the bridges do not exchange stanzas; is the cluster up?");
+                return false;
+            }
+            writes.start();
+            pause(2000);
+            ReportedLeader before = leader(null);
+            if (before == null) {
+                System.out.println("FAILURE: no node says that it is the leader");
+                return false;
+            }
+            return kill(traffic, people, before);
+        }
+    }
+
+    private boolean kill(BridgeTraffic traffic, UserTraffic people, ReportedLeader before)
+            throws IOException, InterruptedException {
+        boolean isLeader = !arguments.values().getOrDefault("victim", "leader").equals("other");
+        Path victim = isLeader
+                ? before.directory()
+                : directories.get((directories.indexOf(before.directory()) + 1) % directories.size());
+        long pid = Long.parseLong(Files.readString(victim.resolve("pid")).trim());
+        ProcessHandle process = ProcessHandle.of(pid)
+                .orElseThrow(() -> new IllegalArgumentException("no process " + pid + ", named in " + victim));
+        killed = System.nanoTime();
+        process.destroyForcibly();
+        traffic.exchanges().forEach(exchange -> exchange.mark(killed));
+        ReportedLeader[] after = new ReportedLeader[1];
+        long[] elected = new long[1];
+        boolean found = await(() -> {
+            after[0] = leader(isLeader ? before : null);
+            elected[0] = System.nanoTime();
+            return after[0] != null;
+        });
+        boolean recovered = await(() -> exchanging(traffic)) && await(people::isFullyConnected);
+        pause(1000);
+        traffic.stopSending();
+        people.stopSending();
+        writes.stop();
+        pause(1500);
+        await(() -> all(traffic, people).allMatch(exchange -> exchange.lost() == 0));
+        events.add(new Event(
+                0,
+                isLeader
+                        ? "kill -9 " + before.node() + ", the leader of term " + before.term()
+                        : "kill -9 " + victim.getFileName() + "; " + before.node() + " leads"));
+
+        print(traffic, people, found ? after[0] : null, elected[0], recovered);
+        String picture = arguments.values().get("picture");
+        if (picture != null && isLeader && after[0] != null && recovered) {
+            FailoverTimeline timeline = new FailoverTimeline(killed, before.node(), elected[0], after[0].node());
+            Files.writeString(
+                    Path.of(picture), timeline.draw(traffic.exchanges()).svg());
+        }
+        boolean whole = Stream.of(traffic.exchanges(), people.direct(), people.inRoom())
+                .allMatch(kind -> MessageFlow.sum(kind).isExactlyOnce());
+        if (!whole) {
+            System.out.println("FAILURE: not every stanza has arrived once and in order");
+        }
+        return found && recovered && whole;
+    }
+
+    private void print(
+            BridgeTraffic traffic,
+            UserTraffic people,
+            @Nullable ReportedLeader after,
+            long elected,
+            boolean recovered) {
+
+        if (after != null) {
+            events.add(new Event(millis(elected), after.node() + " is the leader of term " + after.term()));
+        }
+        long last = 0;
+        for (MessageFlow exchange : traffic.exchanges()) {
+            last = Math.max(last, exchange.firstAfterMark());
+        }
+        if (recovered) {
+            events.add(new Event(millis(last), "every bridge exchanges stanzas with every other again"));
+        }
+        events.stream()
+                .sorted(Comparator.comparingLong(Event::millis))
+                .forEach(event -> System.out.printf("%7d ms  %s%n", event.millis(), event.text()));
+        if (!recovered) {
+            System.out.println("not all bridges exchange stanzas again after 30 s");
+        }
+        MessageFlow.Totals bridges = MessageFlow.sum(traffic.exchanges());
+        MessageFlow.Totals persons = MessageFlow.sum(people.exchanges());
+        long resent = traffic.bridges().values().stream()
+                .mapToLong(Bridge::resentCount)
+                .sum();
+        long duplicates = traffic.bridges().values().stream()
+                .mapToLong(Bridge::duplicateCount)
+                .sum();
+        System.out.println("between call bridges: " + bridges.describe());
+        System.out.println("  not confirmed, and sent again over the other connection: " + resent
+                + "; came again, and known by their ids: " + duplicates);
+        System.out.println(
+                "from person to person: " + MessageFlow.sum(people.direct()).describe());
+        System.out.println("in the room of these people: "
+                + MessageFlow.sum(people.inRoom()).describe());
+        all(traffic, people)
+                .filter(exchange -> exchange.lost() > 0)
+                .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
+        all(traffic, people)
+                .filter(exchange -> exchange.outOfOrder() > 0)
+                .forEach(exchange -> System.out.println("  out of order or twice from " + exchange.lastDisorder()));
+        System.out.printf(
+                "people who had to log in anew: %d; told that somebody has left the room: %d%n",
+                people.newLogins(), people.left());
+        int lostWrites = writes.lost();
+        int[] differences = {-1};
+        await(() -> (differences[0] = writes.differences()) >= 0);
+        System.out.printf(
+                "commands: acknowledged %d, lost %d; nodes whose state differs: %d%n",
+                writes.count(), lostWrites, differences[0]);
+        writes.clean();
+        System.out.printf(
+                "result leader_ms=%d exchange_ms=%d sent=%d delivered=%d returned=%d lost=%d sent_again=%d known_again=%d disordered=%d people_sent=%d people_returned=%d people_lost=%d people_disordered=%d people_anew=%d people_left=%d commands=%d commands_lost=%d differences=%d%n",
+                after == null ? -1 : millis(elected),
+                recovered ? millis(last) : -1,
+                bridges.sent(),
+                bridges.delivered(),
+                bridges.returned(),
+                bridges.lost(),
+                resent,
+                duplicates,
+                bridges.outOfOrder(),
+                persons.sent(),
+                persons.returned(),
+                persons.lost(),
+                persons.outOfOrder(),
+                people.newLogins(),
+                people.left(),
+                writes.count(),
+                lostWrites,
+                differences[0]);
+    }
+
+    private static Stream<MessageFlow> all(BridgeTraffic traffic, UserTraffic people) {
+        return Stream.concat(traffic.exchanges().stream(), people.exchanges().stream());
+    }
+
+    private void event(String text) {
+        long at = killed;
+        if (at != 0) {
+            events.add(new Event(millis(System.nanoTime()), text));
+        }
+    }
+
+    private long millis(long nanos) {
+        return Math.round((nanos - killed) / 1e6);
+    }
+
+    private static boolean exchanging(BridgeTraffic traffic) {
+        return traffic.exchanges().stream().allMatch(exchange -> exchange.firstAfterMark() != 0);
+    }
+
+    private @Nullable ReportedLeader leader(@Nullable ReportedLeader except) {
+        for (Path directory : directories) {
+            if (except == null || !directory.equals(except.directory())) {
+                ReportedLeader leader = ReportedLeader.query(directory);
+                if (leader != null) {
+                    return leader;
+                }
+            }
+        }
+        return null;
+    }
+
+    private interface Condition {
+        boolean holds();
+    }
+
+    private static boolean await(Condition condition) {
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
+        while (!condition.holds()) {
+            if (System.nanoTime() - deadline > 0) {
+                return false;
+            }
+            pause(5);
+        }
+        return true;
+    }
+
+    private static void pause(long millis) {
+        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+}

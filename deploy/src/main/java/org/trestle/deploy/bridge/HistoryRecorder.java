@@ -1,0 +1,109 @@
+package org.trestle.deploy.bridge;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.trestle.deploy.history.HistoryEvent;
+import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryFile;
+
+/** Records client events in a history and forwards them to another listener. */
+final class HistoryRecorder implements SampleClient.Listener {
+    private final HistoryFile history;
+    private final List<InetSocketAddress> nodes;
+    private final String suffix;
+    private final SampleClient.Listener next;
+
+    /** @param suffix appended to the user's name to distinguish several clients of one user */
+    HistoryRecorder(HistoryFile history, List<InetSocketAddress> nodes, String suffix, SampleClient.Listener next) {
+        this.history = history;
+        this.nodes = List.copyOf(nodes);
+        this.suffix = suffix;
+        this.next = next;
+    }
+
+    private void write(SampleClient person, Type what, String... words) {
+        InetSocketAddress node = person.node();
+        write(person, node == null ? HistoryEvent.NO_NODE : name(node), what, words);
+    }
+
+    private void write(SampleClient person, String node, Type what, String... words) {
+        history.write(person.name() + suffix, node, what, words);
+    }
+
+    private String name(InetSocketAddress node) {
+        return "node" + (nodes.indexOf(node) + 1);
+    }
+
+    /** Returns the local part of a user's or room's JID. */
+    private static String name(String jid) {
+        return jid.substring(0, Math.max(0, jid.indexOf('@')));
+    }
+
+    @Override
+    public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
+        write(person, name(node), resumed ? Type.RESUMES : Type.BINDS, history.micros(person.connectingSince()));
+        next.connected(person, node, resumed);
+    }
+
+    @Override
+    public void disconnected(SampleClient person, InetSocketAddress node, String why) {
+        write(person, name(node), Type.LOSES, why.replace(' ', '-').replace('\n', '-'));
+        next.disconnected(person, node, why);
+    }
+
+    @Override
+    public void sent(SampleClient person, String to, String id) {
+        write(person, Type.SENDS, name(to), id);
+        next.sent(person, to, id);
+    }
+
+    @Override
+    public void acknowledged(SampleClient person, String to, String id) {
+        write(person, Type.ACKED, name(to), id);
+        next.acknowledged(person, to, id);
+    }
+
+    @Override
+    public void message(SampleClient person, ReceivedStanza message) {
+        String from = String.valueOf(message.attribute("from"));
+        String id = String.valueOf(message.attribute("id"));
+        if (!message.body().isEmpty() && "groupchat".equals(message.attribute("type"))) {
+            write(
+                    person,
+                    message.isDelayed() ? Type.READS_UP : Type.HEARS,
+                    name(from),
+                    from.substring(from.indexOf('/') + 1),
+                    id,
+                    String.valueOf(message.stanzaId()));
+        } else if (!message.body().isEmpty()) {
+            write(person, message.isDelayed() ? Type.GETS_LATE : Type.GETS, name(from), id);
+        }
+        next.message(person, message);
+    }
+
+    @Override
+    public void returned(SampleClient person, String to, String id) {
+        write(person, Type.RETURNED, name(to), id);
+        next.returned(person, to, id);
+    }
+
+    @Override
+    public void left(SampleClient person, String from) {
+        if (from.contains("@conference.")) {
+            write(person, Type.SEES_LEAVE, name(from), from.substring(from.indexOf('/') + 1));
+        }
+        next.left(person, from);
+    }
+
+    @Override
+    public void confirms(SampleClient person) {
+        write(person, Type.CONFIRMS);
+        next.confirms(person);
+    }
+
+    @Override
+    public void answered(SampleClient person, long askedNanos) {
+        write(person, Type.ANSWERED, history.micros(askedNanos));
+        next.answered(person, askedNanos);
+    }
+}

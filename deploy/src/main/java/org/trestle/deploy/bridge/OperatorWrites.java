@@ -1,0 +1,169 @@
+package org.trestle.deploy.bridge;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryFile;
+import org.trestle.deploy.history.Ranges;
+
+/**
+ * Simulates an operator who adds call bridges continuously, on each node in turn, and records which additions were
+ * acknowledged.
+ */
+public final class OperatorWrites {
+    private static final String PREFIX = "probe" + ProcessHandle.current().pid() + "x";
+    private static final Pattern NAME = Pattern.compile("(?m)" + PREFIX + "([0-9]{1,9})$");
+    /** When a history is recorded, another node is read after this many commands. */
+    private static final int WRITES_PER_READ = 5;
+
+    private final List<Path> directories;
+    private final Duration pause;
+    private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
+    private final Queue<String> attempted = new ConcurrentLinkedQueue<>();
+    private final Thread thread = new Thread(this::write, "writes");
+    private final @Nullable HistoryFile history;
+    private volatile boolean stopped;
+
+    /** @param pause the delay between commands */
+    public OperatorWrites(List<Path> directories, Duration pause) {
+        this(directories, pause, null);
+    }
+
+    /** @param history records every write and read, unless it is null */
+    public OperatorWrites(List<Path> directories, Duration pause, @Nullable HistoryFile history) {
+        this.history = history;
+        this.directories = directories;
+        this.pause = pause;
+        thread.setDaemon(true);
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    public void stop() throws InterruptedException {
+        stopped = true;
+        thread.join(TimeUnit.SECONDS.toMillis(20));
+    }
+
+    private void write() {
+        for (int number = 1; !stopped; number++) {
+            String name = PREFIX + number;
+            attempted.add(name);
+            Path directory = directories.get(number % directories.size());
+            note(directory, Type.WRITES, Integer.toString(number));
+            try {
+                if (NodeConsole.execute(directory, "callbridge", "add", name).success()) {
+                    acknowledged.add(name);
+                    note(directory, Type.WROTE, Integer.toString(number));
+                }
+            } catch (IOException noNodeThere) {
+                // The node was killed, so the write is not acknowledged.
+            }
+            if (history != null && number % WRITES_PER_READ == 0) {
+                read(directories.get((number + 1) % directories.size()));
+            }
+            LockSupport.parkNanos(pause.toNanos());
+        }
+    }
+
+    private void note(Path directory, Type what, String word) {
+        if (history != null) {
+            history.write("operator", "node" + (directories.indexOf(directory) + 1), what, word);
+        }
+    }
+
+    /** Records the values on a node, unless the node reports that its state may be stale. */
+    private void read(Path directory) {
+        try {
+            NodeConsole.Answer list = NodeConsole.execute(directory, "callbridge", "list");
+            // Older releases word the warning about stale data differently.
+            if (list.success()
+                    && !list.text().contains("showing its last known state")
+                    && !list.text().contains("this is what it knew last")) {
+                List<Integer> numbers = new ArrayList<>();
+                Matcher names = NAME.matcher(list.text());
+                while (names.find()) {
+                    numbers.add(Integer.valueOf(names.group(1)));
+                }
+                note(directory, Type.READS, Ranges.of(numbers).toString());
+            }
+        } catch (IOException dead) {
+            // The next read uses another node.
+        }
+    }
+
+    /** Records the values on every node. Call this only after the writes have stopped. */
+    public void readAll() {
+        directories.forEach(this::read);
+    }
+
+    public int count() {
+        return acknowledged.size();
+    }
+
+    /** Returns the number of acknowledged writes that are missing, summed over all running nodes. */
+    public int lost() {
+        int lost = 0;
+        for (Path directory : directories) {
+            try {
+                Set<String> known = NodeConsole.execute(directory, "callbridge", "list")
+                        .text()
+                        .lines()
+                        .map(line -> line.substring(line.indexOf(':') + 1).strip())
+                        .collect(Collectors.toSet());
+                lost += (int) acknowledged.stream()
+                        .filter(name -> !known.contains(name))
+                        .count();
+            } catch (IOException dead) {
+                // A killed node is checked once it has restarted.
+            }
+        }
+        return lost;
+    }
+
+    /** Returns the number of running nodes whose state differs at the same log index, or -1 if their indexes differ. */
+    public int differences() {
+        List<String> fingerprints = new ArrayList<>();
+        for (Path directory : directories) {
+            try {
+                fingerprints.add(
+                        NodeConsole.execute(directory, "cluster", "fingerprint").text());
+            } catch (IOException dead) {
+                // A killed node is checked once it has restarted.
+            }
+        }
+        boolean sameIndex = fingerprints.stream()
+                        .map(text -> text.lines().findFirst())
+                        .distinct()
+                        .count()
+                == 1;
+        return sameIndex ? (int) fingerprints.stream().distinct().count() - 1 : -1;
+    }
+
+    /** Deletes the call bridges that were added. */
+    void clean() {
+        for (String name : attempted) {
+            for (Path directory : directories) {
+                try {
+                    NodeConsole.execute(directory, "callbridge", "del", name);
+                    break;
+                } catch (IOException dead) {
+                    // Try the next node.
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package org.trestle.deploy.bridge;
+
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.history.HistoryFile;
+
+/**
+ * A user who logs in on one node after another, each time with a new client for the same full JID while the previous
+ * client is still connected. All clients ping the server continuously, so the history shows which of them own the JID.
+ */
+public final class RoamingUser implements AutoCloseable {
+    private static final long PING_INTERVAL_MILLIS = 50;
+
+    private final String account;
+    private final String password;
+    private final List<InetSocketAddress> nodes;
+    private final HistoryFile history;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "rover");
+        thread.setDaemon(true);
+        return thread;
+    });
+    /** The two most recent clients. Accessed only on {@link #timer}. */
+    private final Deque<SampleClient> clients = new ArrayDeque<>();
+
+    private int moves;
+
+    public RoamingUser(String account, String password, List<InetSocketAddress> nodes, HistoryFile history) {
+        this.account = account;
+        this.password = password;
+        this.nodes = List.copyOf(nodes);
+        this.history = history;
+        timer.scheduleAtFixedRate(
+                () -> clients.forEach(SampleClient::ping),
+                PING_INTERVAL_MILLIS,
+                PING_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** Logs in with a new client, on another node if possible. */
+    public void move() {
+        timer.execute(() -> {
+            if (clients.size() > 1) {
+                clients.remove().close();
+            }
+            List<InetSocketAddress> order = new ArrayList<>(nodes);
+            Collections.rotate(order, moves++);
+            SampleClient client = new SampleClient(
+                    account,
+                    password,
+                    null,
+                    order,
+                    UserTraffic.trustAllFactory(),
+                    timer,
+                    new HistoryRecorder(history, nodes, "." + moves, new IgnoringListener()));
+            clients.add(client);
+            client.start();
+        });
+    }
+
+    @Override
+    public void close() {
+        timer.execute(() -> clients.forEach(SampleClient::close));
+        timer.shutdown();
+    }
+
+    /** Ignores all events, because the history already records them. */
+    private static final class IgnoringListener implements SampleClient.Listener {
+        @Override
+        public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {}
+
+        @Override
+        public void disconnected(SampleClient person, InetSocketAddress node, String why) {}
+
+        @Override
+        public void message(SampleClient person, ReceivedStanza message) {}
+
+        @Override
+        public void returned(SampleClient person, String to, String id) {}
+
+        @Override
+        public void left(SampleClient person, String from) {}
+    }
+}

@@ -1,0 +1,94 @@
+package org.trestle.deploy.bridge;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.history.HistoryEvent;
+import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryFile;
+
+/** A user who stays connected, and joins and leaves a room on request. Everything that it receives goes into the history. */
+public final class RoomVisitor implements SampleClient.Listener, AutoCloseable {
+    private static final long PING_MILLIS = 100;
+
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "visitor");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private final SampleClient person;
+    private final String room;
+    private final HistoryFile history;
+    private volatile boolean reading;
+
+    public RoomVisitor(
+            String account, String password, String room, List<InetSocketAddress> nodes, HistoryFile history) {
+        this.room = room;
+        this.history = history;
+        this.person = new SampleClient(
+                account,
+                password,
+                null,
+                nodes,
+                UserTraffic.trustAllFactory(),
+                timer,
+                new HistoryRecorder(history, nodes, "", this));
+    }
+
+    public void connect() {
+        person.start();
+        timer.scheduleAtFixedRate(person::ping, PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    public void join() {
+        record(Type.JOINS);
+        reading = false;
+        person.presence(room, "visiting");
+    }
+
+    public void leave() {
+        record(Type.LEAVES);
+        person.leave(room);
+    }
+
+    private void record(Type what) {
+        history.write(person.name(), HistoryEvent.NO_NODE, what, room.substring(0, room.indexOf('@')));
+    }
+
+    /** Whether it has received a live message since it last joined. */
+    public boolean isReading() {
+        return reading;
+    }
+
+    /** Whether it is connected and has an acknowledgement for a stanza that it sent after {@code nanos}. */
+    public boolean isAcknowledgedSince(long nanos) {
+        return person.isAcknowledgedSince(nanos);
+    }
+
+    @Override
+    public void message(SampleClient receiver, ReceivedStanza message) {
+        if (!message.body().isEmpty() && !message.isDelayed()) {
+            reading = true;
+        }
+    }
+
+    @Override
+    public void connected(SampleClient client, InetSocketAddress node, boolean resumed) {}
+
+    @Override
+    public void disconnected(SampleClient client, InetSocketAddress node, String why) {}
+
+    @Override
+    public void returned(SampleClient sender, String to, String id) {}
+
+    @Override
+    public void left(SampleClient observer, String from) {}
+
+    @Override
+    public void close() {
+        person.close();
+        timer.shutdownNow();
+    }
+}

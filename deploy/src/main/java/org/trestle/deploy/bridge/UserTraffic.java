@@ -1,0 +1,266 @@
+package org.trestle.deploy.bridge;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.history.HistoryFile;
+
+/** A set of users who send numbered messages to each other and to a shared room. */
+public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
+    private static final long PING_MILLIS = 1_000;
+
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "people");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private final Map<String, SampleClient> people = new LinkedHashMap<>();
+    private final String room;
+    private final Map<String, MessageFlow> exchanges = new LinkedHashMap<>();
+    private final Map<String, List<MessageFlow>> inRoom = new HashMap<>();
+    private final Consumer<String> journal;
+    private final AtomicInteger newLogins = new AtomicInteger();
+    private final AtomicInteger left = new AtomicInteger();
+
+    /** By sender and receiver: the ID of the last message, until it is delivered or returned. */
+    private final Map<String, String> inFlight = new ConcurrentHashMap<>();
+
+    private @Nullable ScheduledFuture<?> sending;
+
+    /**
+     * @param passwords the passwords by account, in the order of {@code nodes}; the first user prefers the first node
+     * @param room the room's JID
+     */
+    public UserTraffic(
+            Map<String, String> passwords, String room, List<InetSocketAddress> nodes, Consumer<String> journal) {
+        this(passwords, room, nodes, journal, null);
+    }
+
+    /** @param history records every event of the clients, unless it is null */
+    public UserTraffic(
+            Map<String, String> passwords,
+            String room,
+            List<InetSocketAddress> nodes,
+            Consumer<String> journal,
+            @Nullable HistoryFile history) {
+        this.journal = journal;
+        this.room = room;
+        SSLSocketFactory tls = trustAllFactory();
+        SampleClient.Listener listener = history == null ? this : new HistoryRecorder(history, nodes, "", this);
+        int preferred = 0;
+        for (Map.Entry<String, String> each : passwords.entrySet()) {
+            List<InetSocketAddress> order = new ArrayList<>(nodes.subList(preferred % nodes.size(), nodes.size()));
+            order.addAll(nodes.subList(0, preferred % nodes.size()));
+            SampleClient person = new SampleClient(each.getKey(), each.getValue(), room, order, tls, timer, listener);
+            people.put(person.name(), person);
+            preferred++;
+        }
+        for (SampleClient from : people.values()) {
+            for (SampleClient to : people.values()) {
+                if (from != to) {
+                    exchanges.put(from.jid() + " " + to.jid(), new MessageFlow(from.name(), to.name()));
+                    MessageFlow output = new MessageFlow(from.name(), to.name() + " in the room");
+                    exchanges.put(room + "/" + from.name() + " " + to.jid(), output);
+                    inRoom.computeIfAbsent(from.name(), name -> new ArrayList<>())
+                            .add(output);
+                }
+            }
+        }
+    }
+
+    /** Returns a factory that trusts every certificate, because quickstart nodes use self-signed ones. */
+    static SSLSocketFactory trustAllFactory() {
+        X509TrustManager everybody = new X509TrustManager() {
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String type) {}
+
+            @Override
+            public X509Certificate[] getAcceptedIssuers() {
+                return new X509Certificate[0];
+            }
+        };
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[] {everybody}, null);
+            return context.getSocketFactory();
+        } catch (GeneralSecurityException everyJdkHasIt) {
+            throw new IllegalStateException(everyJdkHasIt);
+        }
+    }
+
+    public void connect() {
+        people.values().forEach(SampleClient::start);
+        timer.scheduleAtFixedRate(
+                () -> people.values().forEach(SampleClient::ping), PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns whether all users are connected. */
+    public boolean isFullyConnected() {
+        return people.values().stream().allMatch(person -> person.node() != null);
+    }
+
+    /**
+     * Reconnects each user to its preferred node. Otherwise all users would end up on one node after a few failures.
+     */
+    public void reconnectToPreferredNodes() throws IOException {
+        for (SampleClient each : people.values()) {
+            each.reconnectToPreferredNode();
+        }
+    }
+
+    /** Resets the counts of new logins and room departures. */
+    public void resetCounts() {
+        newLogins.set(0);
+        left.set(0);
+    }
+
+    /** Makes each user send one message to every other user and one to the room every {@code millis}. */
+    public void send(long millis) {
+        sending = timer.scheduleAtFixedRate(this::sendAll, 0, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Each user changes its presence in the room every {@code millis}. Messages behind a presence wait for its commit. */
+    public void changePresence(long millis) {
+        timer.scheduleAtFixedRate(
+                () -> people.values().forEach(person -> person.presence(room, Long.toString(System.nanoTime()))),
+                millis,
+                millis,
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** Whether every user is connected and has an acknowledgement for a stanza that it sent after {@code nanos}. */
+    public boolean isAcknowledgedSince(long nanos) {
+        return people.values().stream().allMatch(person -> person.isAcknowledgedSince(nanos));
+    }
+
+    /** Whether the last message of each sender has reached each of its receivers, or was returned. */
+    public boolean isDelivered() {
+        return inFlight.isEmpty();
+    }
+
+    @Override
+    public void sent(SampleClient person, String to, String id) {
+        paths(person, to).forEach(path -> inFlight.put(path, id));
+    }
+
+    private List<String> paths(SampleClient sender, String to) {
+        return to.equals(room)
+                ? people.values().stream()
+                        .map(each -> room + "/" + sender.name() + " " + each.jid())
+                        .toList()
+                : List.of(sender.jid() + " " + to);
+    }
+
+    public void stopSending() {
+        if (sending != null) {
+            sending.cancel(false);
+        }
+    }
+
+    private void sendAll() {
+        for (SampleClient from : people.values()) {
+            for (SampleClient to : people.values()) {
+                MessageFlow exchange = exchanges.get(from.jid() + " " + to.jid());
+                if (exchange != null) {
+                    exchange.send((id, body) -> from.message(to.jid(), id, body));
+                }
+            }
+            List<MessageFlow> listeners = inRoom.getOrDefault(from.name(), List.of());
+            MessageFlow.sendToAll(listeners, (id, body) -> from.message(room, id, body));
+        }
+    }
+
+    public List<MessageFlow> exchanges() {
+        return List.copyOf(exchanges.values());
+    }
+
+    /** Returns the flows of room messages. */
+    public List<MessageFlow> inRoom() {
+        return inRoom.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** Returns the flows of direct messages. */
+    public List<MessageFlow> direct() {
+        List<MessageFlow> direct = new ArrayList<>(exchanges.values());
+        direct.removeAll(inRoom());
+        return direct;
+    }
+
+    /** Returns how often a user had to log in again because its session was lost. */
+    public int newLogins() {
+        return newLogins.get();
+    }
+
+    /** Returns how often a user was notified that an occupant had left the room. */
+    public int left() {
+        return left.get();
+    }
+
+    @Override
+    public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
+        journal.accept(person.name() + (resumed ? " goes on with " : " has logged in at ") + BridgeTraffic.text(node));
+        if (!resumed) {
+            newLogins.incrementAndGet();
+        }
+    }
+
+    @Override
+    public void disconnected(SampleClient person, InetSocketAddress node, String why) {
+        journal.accept(person.name() + " lost " + BridgeTraffic.text(node) + ": " + why);
+    }
+
+    @Override
+    public void message(SampleClient person, ReceivedStanza message) {
+        inFlight.remove(message.attribute("from") + " " + person.jid(), String.valueOf(message.attribute("id")));
+        MessageFlow exchange = exchanges.get(message.attribute("from") + " " + person.jid());
+        if (exchange != null) {
+            exchange.delivered(message.body());
+        }
+    }
+
+    @Override
+    public void returned(SampleClient person, String to, String id) {
+        paths(person, to).forEach(path -> inFlight.remove(path, id));
+        MessageFlow exchange = exchanges.get(person.jid() + " " + to);
+        if (exchange != null) {
+            exchange.returned(id);
+        } else {
+            inRoom.getOrDefault(person.name(), List.of()).forEach(each -> each.returned(id));
+        }
+    }
+
+    @Override
+    public void left(SampleClient person, String from) {
+        if (from.startsWith(room + "/")) {
+            left.incrementAndGet();
+        }
+    }
+
+    @Override
+    public void close() {
+        stopSending();
+        people.values().forEach(SampleClient::close);
+        timer.shutdownNow();
+    }
+}

@@ -1,0 +1,63 @@
+package org.trestle.deploy.history;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks which deliveries the server knows about. A delivery is confirmed when the client has acknowledged it in the
+ * same session, and the server has acknowledged a message that the client sent afterwards.
+ */
+final class ConfirmedDeliveries {
+
+    /**
+     * A client's acknowledgement.
+     *
+     * @param letter the first message that the client sent after it
+     */
+    private record ClientAck(long line, @Nullable MessageKey letter) {}
+
+    private final Map<String, ClientAck> pendingAcks = new HashMap<>();
+    /**
+     * For each client, maps the first line of each session to the line of the last acknowledgement that the server is
+     * known to have received.
+     */
+    private final Map<String, NavigableMap<Long, Long>> known = new HashMap<>();
+
+    void accept(HistoryEvent event) {
+        ClientAck ack = pendingAcks.get(event.actor());
+        switch (event.type()) {
+            case BINDS -> sessions(event).put(event.line(), 0L);
+            case CONFIRMS -> {
+                if (ack == null) {
+                    pendingAcks.put(event.actor(), new ClientAck(event.line(), null));
+                }
+            }
+            case SENDS -> {
+                if (ack != null && ack.letter == null) {
+                    pendingAcks.put(event.actor(), new ClientAck(ack.line, MessageKey.of(event)));
+                }
+            }
+            case ACKED -> {
+                if (ack != null && MessageKey.of(event).equals(ack.letter)) {
+                    NavigableMap<Long, Long> all = sessions(event);
+                    all.put(all.lastKey(), ack.line);
+                    pendingAcks.remove(event.actor());
+                }
+            }
+            case LOSES -> pendingAcks.remove(event.actor());
+            default -> {}
+        }
+    }
+
+    private NavigableMap<Long, Long> sessions(HistoryEvent event) {
+        return known.computeIfAbsent(event.actor(), who -> new TreeMap<>(Map.of(0L, 0L)));
+    }
+
+    /** Returns whether the server knew about this delivery. */
+    boolean has(HistoryEvent arrival) {
+        return sessions(arrival).floorEntry(arrival.line()).getValue() > arrival.line();
+    }
+}

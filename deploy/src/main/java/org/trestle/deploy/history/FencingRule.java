@@ -1,0 +1,66 @@
+package org.trestle.deploy.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A node without a quorum does not answer a request, or deliver a message, that was sent after its lease expired. The lease, in
+ * milliseconds, is the second word of the line that begins the fault. Times of sending are compared, so late delivery breaks nothing.
+ */
+final class FencingRule extends HistoryRule {
+    private record Late(HistoryEvent cut, long sentMicros, HistoryEvent answer) {}
+
+    private final Map<String, HistoryEvent> isolated = new HashMap<>();
+    private final Map<MessageKey, Long> sent = new HashMap<>();
+    private final List<Late> late = new ArrayList<>();
+    private final RecorderPauses stalls = new RecorderPauses();
+
+    FencingRule() {
+        super("a node without a quorum serves no client after its lease");
+    }
+
+    private static long limit(HistoryEvent cut) {
+        return cut.micros() + 1000 * Long.parseLong(cut.argument(1));
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        stalls.accept(event);
+        switch (event.type()) {
+            case BEGINS -> {
+                sent.clear(); // Earlier messages were sent within the lease.
+                if (event.arguments().size() > 1) {
+                    isolated.put(event.node(), event);
+                }
+            }
+            case ENDS -> isolated.remove(event.node());
+            case SENDS -> sent.put(MessageKey.of(event), event.micros());
+            case BINDS, RESUMES, ANSWERED -> check(event, event.askedMicros());
+            case ACKED, GETS, GETS_LATE, HEARS -> check(event, sent.getOrDefault(MessageKey.of(event), 0L));
+            default -> {}
+        }
+    }
+
+    private void check(HistoryEvent answer, long sentMicros) {
+        HistoryEvent cut = isolated.get(answer.node());
+        if (cut != null && sentMicros > limit(cut)) {
+            late.add(new Late(cut, sentMicros, answer));
+        }
+    }
+
+    @Override
+    void end() {
+        for (Late each : late) {
+            // On a paused machine the node may also have read its last heartbeat late.
+            if (stalls.isAfter(each.sentMicros, limit(each.cut))) {
+                reportViolation(
+                        each.answer.node() + " served " + each.answer.actor() + " a stanza that was sent "
+                                + (each.sentMicros - each.cut.micros()) / 1000 + " ms after the node was cut off",
+                        each.cut,
+                        each.answer);
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package org.trestle.deploy.history;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.trestle.deploy.history.HistoryEvent.Type;
+
+/**
+ * A property that every history must satisfy. A rule receives all events in order, followed by a call to {@link #end}.
+ */
+abstract class HistoryRule {
+    /** The maximum number of stored violations. Further ones usually have the same cause. */
+    private static final int MAX_VIOLATIONS = 20;
+
+    /**
+     * @param reason a sentence that describes the violation
+     * @param lines the events that demonstrate it
+     */
+    record Violation(String reason, List<HistoryEvent> lines) {}
+
+    private final String description;
+    private final List<Violation> violations = new ArrayList<>();
+    private int count;
+
+    /** @param description the property, as a sentence without a final period */
+    HistoryRule(String description) {
+        this.description = description;
+    }
+
+    abstract void accept(HistoryEvent event);
+
+    /** Performs the checks that need the complete history. */
+    void end() {}
+
+    final void reportViolation(String reason, HistoryEvent... lines) {
+        if (count++ < MAX_VIOLATIONS) {
+            violations.add(new Violation(
+                    reason,
+                    List.of(lines).stream()
+                            .sorted(Comparator.comparingLong(HistoryEvent::line))
+                            .toList()));
+        }
+    }
+
+    String description() {
+        return description;
+    }
+
+    int count() {
+        return count;
+    }
+
+    List<Violation> violations() {
+        return violations;
+    }
+
+    /** Returns whether the event is a client's receipt of output from a node. */
+    static boolean isAnswer(Type what) {
+        return switch (what) {
+            case BINDS, RESUMES, ACKED, GETS, GETS_LATE, RETURNED, HEARS, READS_UP, ANSWERED -> true;
+            default -> false;
+        };
+    }
+}

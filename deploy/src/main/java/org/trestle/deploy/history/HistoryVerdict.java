@@ -1,0 +1,109 @@
+package org.trestle.deploy.history;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+
+/** The result of checking a history: the rules that hold, and the lines that violate the others. */
+public final class HistoryVerdict {
+    private final DoubleFailures failures = new DoubleFailures();
+    private final NoLossRule lost = new NoLossRule(failures);
+    private final SessionSurvivalRule sessions = new SessionSurvivalRule(failures);
+    private final NoDuplicatesRule twice = new NoDuplicatesRule();
+    private final List<HistoryRule> rules = List.of(
+            lost,
+            twice,
+            new OrderingRule(),
+            new SingleOwnerRule(),
+            sessions,
+            new RoomConsistencyRule(),
+            new RoomAccessRule(),
+            new FencingRule(),
+            new DurabilityRule());
+    private final FaultStatistics tally = new FaultStatistics();
+    private long lines;
+
+    private HistoryVerdict() {}
+
+    /** Checks a history file. Throws an {@link IllegalArgumentException} that names the line if one is malformed. */
+    public static HistoryVerdict on(Path history) throws IOException {
+        try (BufferedReader reader = Files.newBufferedReader(history)) {
+            HistoryVerdict verdict = new HistoryVerdict();
+            for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+                verdict.accept(line);
+            }
+            return verdict.end();
+        }
+    }
+
+    static HistoryVerdict on(Iterable<String> history) {
+        HistoryVerdict verdict = new HistoryVerdict();
+        history.forEach(verdict::accept);
+        return verdict.end();
+    }
+
+    private void accept(String text) {
+        HistoryEvent event = HistoryEvent.parse(++lines, text);
+        failures.accept(event);
+        tally.accept(event);
+        rules.forEach(rule -> rule.accept(event));
+    }
+
+    private HistoryVerdict end() {
+        rules.forEach(HistoryRule::end);
+        return this;
+    }
+
+    /** Whether no rule was broken. */
+    public boolean holds() {
+        return rules.stream().allMatch(rule -> rule.count() == 0);
+    }
+
+    List<HistoryRule> rules() {
+        return rules;
+    }
+
+    /** How often each documented exception to the rules has occurred, as a table in Markdown. */
+    public String exceptionTable() {
+        return String.format(Locale.ROOT, """
+                | exception | occurred |
+                |---|---|
+                | a session ended because its node was one of two that failed | %,d |
+                | a direct message to a session on one of two failed nodes was lost | %,d |
+                | an unconfirmed message was delivered again after a new login (XEP-0198) | %,d |
+                """, sessions.excused(), lost.excused(), twice.excused());
+    }
+
+    /** Returns a Markdown table of the faults and their effect on users. */
+    public String table() {
+        return tally.table();
+    }
+
+    /** Returns a Markdown table of the rules and their numbers of violations. */
+    public String ruleTable() {
+        StringBuilder text = new StringBuilder("| rule | broken |\n|---|---|\n");
+        rules.forEach(
+                rule -> text.append(String.format(Locale.ROOT, "| %s | %,d |%n", rule.description(), rule.count())));
+        return text.toString();
+    }
+
+    /** Returns a report that lists each rule with its first violations and their lines. */
+    public String report(int maxViolations) {
+        StringBuilder text = new StringBuilder();
+        for (HistoryRule rule : rules) {
+            text.append(rule.count() == 0 ? "holds:  " : "BROKEN: ").append(rule.description());
+            text.append(rule.count() == 0 ? "\n" : ", " + rule.count() + " times\n");
+            rule.violations().stream().limit(maxViolations).forEach(violation -> {
+                text.append("        ").append(violation.reason()).append(":\n");
+                violation
+                        .lines()
+                        .forEach(line ->
+                                text.append(String.format(Locale.ROOT, "        %8d  %s%n", line.line(), line)));
+            });
+        }
+        return text + exceptionTable() + lines + " lines\n";
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.deploy.history;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.trestle.deploy.history.HistoryEvent.Type;
+
+/**
+ * No client receives a message twice. There is one exception, which is counted: a client that loses its session and
+ * logs in again may receive unacknowledged messages again, because the server cannot know that they were delivered
+ * (XEP-0198).
+ */
+final class NoDuplicatesRule extends HistoryRule {
+    private final Map<MessageDelivery, HistoryEvent> arrived = new HashMap<>();
+    /** For each client, the event that began its current session. */
+    private final Map<String, HistoryEvent> sessions = new HashMap<>();
+
+    private final ConfirmedDeliveries confirmed = new ConfirmedDeliveries();
+    private int excused;
+
+    NoDuplicatesRule() {
+        super("no message is delivered twice");
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        confirmed.accept(event);
+        switch (event.type()) {
+            case BINDS -> sessions.put(event.actor(), event);
+            case GETS, GETS_LATE, HEARS -> arrive(event);
+            default -> {} // The room history may repeat messages that the client has already received.
+        }
+    }
+
+    private void arrive(HistoryEvent event) {
+        HistoryEvent first = arrived.putIfAbsent(MessageDelivery.of(event), event);
+        if (first == null) {
+
+            return;
+        }
+        if (isUnconfirmed(first, event)) {
+            excused++;
+        } else {
+            reportViolation(event.actor() + " got " + MessageKey.of(event) + " twice", first, event);
+        }
+    }
+
+    private boolean isUnconfirmed(HistoryEvent first, HistoryEvent again) {
+        HistoryEvent session = sessions.get(again.actor());
+        return session != null
+                && session.line() > first.line()
+                && again.type() == Type.GETS_LATE
+                && !confirmed.has(first);
+    }
+
+    /** Returns the number of duplicates covered by the exception. */
+    int excused() {
+        return excused;
+    }
+}

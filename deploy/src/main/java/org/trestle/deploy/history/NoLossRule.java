@@ -1,0 +1,54 @@
+package org.trestle.deploy.history;
+
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * A message that the server has acknowledged is delivered or returned with an error. The only exception is a direct message to a session
+ * that was affected by {@linkplain DoubleFailures a double failure}.
+ */
+final class NoLossRule extends HistoryRule {
+    private final DoubleFailures failures;
+    private final Map<MessageKey, HistoryEvent> acknowledged = new LinkedHashMap<>();
+    private final Set<MessageKey> arrived = new HashSet<>();
+    private int excused;
+
+    NoLossRule(DoubleFailures failures) {
+        super("an acknowledged message is delivered or returned");
+        this.failures = failures;
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        switch (event.type()) {
+            case ACKED -> {
+                if (!arrived.contains(MessageKey.of(event))) {
+                    acknowledged.put(MessageKey.of(event), event);
+                }
+            }
+            case GETS, GETS_LATE, HEARS, READS_UP, RETURNED -> {
+                arrived.add(MessageKey.of(event));
+                acknowledged.remove(MessageKey.of(event));
+            }
+            default -> {}
+        }
+    }
+
+    @Override
+    void end() {
+        acknowledged.forEach((letter, event) -> {
+            if (failures.affects(event, letter.to())) {
+                excused++;
+            } else {
+                reportViolation(letter + " was acknowledged, and never arrived", event);
+            }
+        });
+    }
+
+    /** The number of messages that were lost in a double failure. */
+    int excused() {
+        return excused;
+    }
+}

@@ -1,0 +1,70 @@
+package org.trestle.deploy.history;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.trestle.deploy.history.HistoryEvent.Type;
+
+/**
+ * Every recipient receives one sender's messages in the order in which they were sent. A message sent before the
+ * recipient's session began may arrive later with a delay stamp, because it was in flight to the previous session.
+ */
+final class OrderingRule extends HistoryRule {
+
+    /** A sender, the user or room that it addresses, and one recipient. */
+    private record Route(String from, String to, String reader) {}
+
+    /** @param origin the event in which the message was sent */
+    private record Arrival(HistoryEvent origin, HistoryEvent event) {}
+
+    private final Map<MessageKey, HistoryEvent> sent = new HashMap<>();
+    private final Set<MessageDelivery> arrived = new HashSet<>();
+    /** For each route, the most recently sent message that has arrived. */
+    private final Map<Route, Arrival> newest = new HashMap<>();
+    /** For each client, the event that began its current session. */
+    private final Map<String, HistoryEvent> sessions = new HashMap<>();
+
+    OrderingRule() {
+        super("messages of one sender arrive in order");
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        switch (event.type()) {
+            case BINDS -> sessions.put(event.actor(), event);
+            case SENDS -> sent.put(MessageKey.of(event), event);
+            case GETS, GETS_LATE, HEARS -> arrive(event);
+            default -> {}
+        }
+    }
+
+    private void arrive(HistoryEvent event) {
+        if (!arrived.add(MessageDelivery.of(event))) {
+            return; // {@link NothingTwice} reports duplicates.
+        }
+        MessageKey letter = MessageKey.of(event);
+        HistoryEvent origin = sent.get(letter);
+        if (origin == null) {
+            reportViolation(event.actor() + " got what nobody has sent", event);
+            return;
+        }
+        HistoryEvent session = sessions.get(event.actor());
+        if (event.type() == Type.GETS_LATE && session != null && session.line() > origin.line()) {
+            return;
+        }
+        Route route = new Route(letter.from(), letter.to(), event.actor());
+        Arrival before = newest.get(route);
+        if (before == null || before.origin.line() <= origin.line()) {
+            newest.put(route, new Arrival(origin, event));
+        } else {
+            reportViolation(
+                    event.actor() + " got " + letter.number() + " from " + letter.from() + " after "
+                            + MessageKey.of(before.event).number() + ", which was sent later",
+                    origin,
+                    before.origin,
+                    before.event,
+                    event);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package org.trestle.deploy.history;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A user who has left a room receives nothing from it, and the history of a room is delivered only when a user joins. */
+final class RoomAccessRule extends HistoryRule {
+    /** By client and room: the confirmation that the client has left. */
+    private final Map<List<String>, HistoryEvent> left = new HashMap<>();
+
+    /** By client and room: the first live message since the client joined. */
+    private final Map<List<String>, HistoryEvent> live = new HashMap<>();
+
+    RoomAccessRule() {
+        super("only occupants read a room, and its history only when they join");
+    }
+
+    private static List<String> seat(HistoryEvent event) {
+        return List.of(event.actor(), event.argument(0));
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        switch (event.type()) {
+            case BINDS -> {
+                left.keySet().removeIf(seat -> seat.get(0).equals(event.actor()));
+                live.keySet().removeIf(seat -> seat.get(0).equals(event.actor()));
+            }
+            case JOINS -> {
+                left.remove(seat(event));
+                live.remove(seat(event));
+            }
+            case SEES_LEAVE -> {
+                if (event.argument(1).equals(event.actor())) {
+                    left.put(seat(event), event);
+                }
+            }
+            case HEARS, READS_UP -> read(event);
+            default -> {}
+        }
+    }
+
+    private void read(HistoryEvent event) {
+        HistoryEvent departure = left.get(seat(event));
+        HistoryEvent firstLive = live.get(seat(event));
+        if (departure != null) {
+            reportViolation(event.actor() + " received a message after leaving the room", departure, event);
+        } else if (event.type() == HistoryEvent.Type.HEARS) {
+            live.putIfAbsent(seat(event), event);
+        } else if (firstLive != null) {
+            reportViolation(event.actor() + " received the history again", firstLive, event);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package org.trestle.deploy.history;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** All occupants of a room receive the same messages, in the same order and without gaps. */
+final class RoomConsistencyRule extends HistoryRule {
+
+    /** The messages that one client has received in one room since it joined. */
+    private static final class Presence {
+        private final String client;
+        private final Set<Long> positions = new HashSet<>();
+        private final HistoryEvent first;
+        private HistoryEvent last;
+
+        /** The last position that had been delivered when the client asked to leave, or 0 while it stays. */
+        private long owedThrough;
+
+        private Presence(HistoryEvent first) {
+            this.client = first.actor();
+            this.first = first;
+            this.last = first;
+        }
+    }
+
+    private record Seat(String client, String room) {}
+
+    /** For each room and message position, the first delivery of that message. */
+    private final Map<String, TreeMap<Long, HistoryEvent>> firstDeliveries = new HashMap<>();
+
+    private final Map<Seat, Presence> present = new LinkedHashMap<>();
+
+    RoomConsistencyRule() {
+        super("all occupants receive the same room messages, in one order and without gaps");
+    }
+
+    private static long position(HistoryEvent event) {
+        return Long.parseLong(event.argument(3), Character.MAX_RADIX);
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        switch (event.type()) {
+            case BINDS -> {
+                present.entrySet().removeIf(each -> {
+                    boolean left = each.getKey().client().equals(event.actor());
+                    if (left) {
+                        checkGaps(each.getKey().room(), each.getValue(), false);
+                    }
+                    return left;
+                });
+            }
+            case LEAVES -> {
+                // The client must still receive everything that anybody has received by now.
+                Presence presence = present.get(new Seat(event.actor(), event.argument(0)));
+                if (presence != null) {
+                    presence.owedThrough = lastPosition(event.argument(0));
+                }
+            }
+            case JOINS -> {
+                Presence presence = present.remove(new Seat(event.actor(), event.argument(0)));
+                if (presence != null) {
+                    checkGaps(event.argument(0), presence, false);
+                }
+            }
+            case HEARS -> receive(event);
+            default -> {}
+        }
+    }
+
+    private long lastPosition(String room) {
+        TreeMap<Long, HistoryEvent> all = firstDeliveries.get(room);
+        return all == null ? 0 : all.lastKey();
+    }
+
+    private void receive(HistoryEvent event) {
+        String room = event.argument(0);
+        HistoryEvent known =
+                firstDeliveries.computeIfAbsent(room, first -> new TreeMap<>()).putIfAbsent(position(event), event);
+        if (known != null && !known.arguments().equals(event.arguments())) {
+            reportViolation(
+                    known.actor() + " and " + event.actor() + " heard different things at one place", known, event);
+        }
+        Seat seat = new Seat(event.actor(), room);
+        Presence presence = present.computeIfAbsent(seat, first -> new Presence(event));
+        if (presence.positions.contains(position(event))) {
+            return; // {@link NothingTwice} reports duplicates.
+        }
+        if (presence.last.line() != event.line() && position(presence.last) > position(event)) {
+            reportViolation(event.actor() + " heard something of an earlier place later", presence.last, event);
+        } else {
+            presence.last = event;
+        }
+        presence.positions.add(position(event));
+    }
+
+    /**
+     * Reports the messages that an occupant missed.
+     *
+     * @param toTheEnd whether the occupant is still present at the end of the history
+     */
+    private void checkGaps(String room, Presence presence, boolean toTheEnd) {
+        TreeMap<Long, HistoryEvent> all = firstDeliveries.getOrDefault(room, new TreeMap<>());
+        long end = toTheEnd && presence.owedThrough == 0
+                ? all.lastKey()
+                : Math.max(presence.owedThrough, position(presence.last));
+        all.subMap(position(presence.first), true, end, true).forEach((position, event) -> {
+            if (!presence.positions.contains(position)) {
+                reportViolation(
+                        presence.client + " did not hear what " + event.actor() + " heard, and was there",
+                        event,
+                        presence.first,
+                        presence.last);
+            }
+        });
+    }
+
+    @Override
+    void end() {
+        present.forEach((seat, presence) -> checkGaps(seat.room(), presence, true));
+    }
+}

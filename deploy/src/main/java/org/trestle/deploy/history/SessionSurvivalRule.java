@@ -1,0 +1,74 @@
+package org.trestle.deploy.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A resumable session survives every fault and all maintenance, and rooms do not see its user leave. The only exception is a session
+ * whose node was one of {@linkplain DoubleFailures two that failed}. Clients that share a JID replace each other and are ignored.
+ */
+final class SessionSurvivalRule extends HistoryRule {
+    /** A new login, with the line at which the previous session was last bound or resumed. */
+    private record Loss(HistoryEvent lastSeen, HistoryEvent login) {}
+
+    private final DoubleFailures failures;
+    private final Map<String, HistoryEvent> lastSeen = new HashMap<>();
+    private final List<Loss> losses = new ArrayList<>();
+    private final List<HistoryEvent> departures = new ArrayList<>();
+
+    /** For each client, how many departures have a reason. */
+    private final Map<String, Integer> explained = new HashMap<>();
+
+    private int excused;
+
+    SessionSurvivalRule(DoubleFailures failures) {
+        super("resumable sessions survive, and rooms see no involuntary departure");
+        this.failures = failures;
+    }
+
+    @Override
+    void accept(HistoryEvent event) {
+        if (event.actor().contains(".")) {
+            return;
+        }
+        switch (event.type()) {
+            case BINDS -> {
+                HistoryEvent before = lastSeen.put(event.actor(), event);
+                if (before != null) {
+                    losses.add(new Loss(before, event));
+                }
+            }
+            case RESUMES -> lastSeen.put(event.actor(), event);
+            case LEAVES -> explained.merge(event.actor(), 1, Integer::sum);
+            case SEES_LEAVE -> departures.add(event);
+            default -> {}
+        }
+    }
+
+    @Override
+    void end() {
+        for (Loss loss : losses) {
+            if (failures.involves(loss.login, loss.lastSeen.node())) {
+                excused++;
+                explained.merge(loss.login.actor(), 1, Integer::sum);
+            } else {
+                reportViolation(loss.login.actor() + " had to log in again", loss.lastSeen, loss.login);
+            }
+        }
+        Map<List<String>, Integer> seen = new HashMap<>();
+        for (HistoryEvent departure : departures) {
+            String occupant = departure.argument(1);
+            if (seen.merge(List.of(departure.actor(), occupant), 1, Integer::sum)
+                    > explained.getOrDefault(occupant, 0)) {
+                reportViolation(departure.actor() + " saw " + occupant + " leave the room", departure);
+            }
+        }
+    }
+
+    /** The number of sessions that ended in a double failure. */
+    int excused() {
+        return excused;
+    }
+}

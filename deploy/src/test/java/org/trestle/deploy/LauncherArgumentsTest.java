@@ -1,0 +1,72 @@
+package org.trestle.deploy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the arguments that the {@code trestle} launcher passes to Java, using a stub that prints them. */
+final class LauncherArgumentsTest {
+    @TempDir
+    Path home;
+
+    @BeforeEach
+    void programs() throws IOException {
+        Files.createDirectories(home.resolve("java/bin"));
+        Files.writeString(home.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
+        executable(home.resolve("java/bin/java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+        Files.createDirectories(home.resolve("bin"));
+        executable(home.resolve("bin/trestle"), Files.readString(Path.of("src/dist/bin/program")));
+    }
+
+    private static void executable(Path file, String text) throws IOException {
+        Files.writeString(file, text);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    /** Returns the simple name of the main class and its arguments. */
+    private String runs(String... words) throws Exception {
+        List<String> command =
+                new ArrayList<>(List.of(home.resolve("bin/trestle").toString()));
+        command.addAll(List.of(words));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().put("JAVA_HOME", home.resolve("java").toString());
+        Process process = builder.start();
+        List<String> received = new String(process.getInputStream().readAllBytes(), UTF_8)
+                .lines()
+                .toList();
+        assertEquals(0, process.waitFor(), received::toString);
+        int main = received.indexOf(received.stream()
+                .filter(each -> each.startsWith("org.trestle."))
+                .findFirst()
+                .orElseThrow());
+        return String.join("|", received.subList(main, received.size())).replaceFirst("^.*?(?=[A-Z])", "");
+    }
+
+    @Test
+    void optionsMayPrecedeTheCommand() throws Exception {
+        assertEquals("DoctorMain|--node|/a b", runs("doctor", "--node", "/a b"));
+        assertEquals("DoctorMain|--node|/a b", runs("--node", "/a b", "doctor"));
+        assertEquals("DoctorMain|--json|--config=x", runs("--config=x", "doctor", "--json"));
+        assertEquals("Main|--config|x|--node|y", runs("--config", "x", "--node", "y", "run"));
+        assertEquals("BackupMain|check|a.bak|--node|x", runs("--node", "x", "backup", "check", "a.bak"));
+        assertEquals("TurnMain|--config|x", runs("--config", "x", "turn"));
+    }
+
+    @Test
+    void otherCommandsGoToTheConsole() throws Exception {
+        assertEquals("ConsoleClient|trestle|--node|x|turn|refusals", runs("--node", "x", "turn", "refusals"));
+        assertEquals("ConsoleClient|trestle|--node|x|xmpp|doctor", runs("--node", "x", "xmpp", "doctor"));
+        assertEquals("ConsoleClient|trestle|--node", runs("--node"));
+        assertEquals("ConsoleClient|trestle|--version", runs("--version"));
+        assertEquals("ConsoleClient|trestle", runs());
+    }
+}

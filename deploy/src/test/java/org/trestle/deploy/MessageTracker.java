@@ -1,0 +1,144 @@
+package org.trestle.deploy;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks every chat message of a soak run and its outcome. */
+final class MessageTracker {
+    /** A message that is older than this when a node is killed counts as lost before the kill. */
+    private static final Duration FRESH = Duration.ofSeconds(30);
+
+    /** One message. Its sender and its recipient record the outcome here. */
+    static final class TrackedMessage {
+        final String id;
+        final String from;
+        final String to;
+        /** The nodes of the sender and the recipient when the message was sent, or null if unknown. */
+        private final @Nullable NodeProcess sender;
+
+        private final @Nullable NodeProcess receiver;
+        private final long written = System.nanoTime();
+
+        private volatile boolean acknowledged;
+        private volatile int delivered;
+        private volatile boolean returned;
+        /** Whether a node that may have held the message was killed before it was delivered or returned. */
+        private volatile boolean killed;
+
+        private TrackedMessage(
+                String id, String from, String to, @Nullable NodeProcess sender, @Nullable NodeProcess receiver) {
+            this.id = id;
+            this.from = from;
+            this.to = to;
+            this.sender = sender;
+            this.receiver = receiver;
+        }
+
+        /** Returns whether the server acknowledged the message (XEP-0198) but neither delivered nor returned it. */
+        private boolean missing() {
+            return acknowledged && delivered == 0 && !returned;
+        }
+
+        /** Returns whether a loss cannot be explained by a killed node that held the message only in memory. */
+        boolean isAvoidable() {
+            return !killed;
+        }
+
+        @Override
+        public String toString() {
+            return "%s from %s (%s) to %s (%s) written %d s ago%s"
+                    .formatted(
+                            id,
+                            from,
+                            sender,
+                            to,
+                            receiver,
+                            Duration.ofNanos(System.nanoTime() - written).toSeconds(),
+                            killed ? ", with a killed node" : "");
+        }
+    }
+
+    /** @param duplicates the number of duplicates */
+    record Count(long written, long acknowledged, long delivered, long returned, long duplicates, long missing) {}
+
+    /** A placeholder for a stanza other than a message, in queues that count stanzas. */
+    static final TrackedMessage NONE = new TrackedMessage("", "", "", null, null);
+
+    private final Map<String, TrackedMessage> all = new ConcurrentHashMap<>();
+    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong longest = new AtomicLong();
+    /** The last node of each user. */
+    private final Map<String, NodeProcess> places = new ConcurrentHashMap<>();
+
+    void arrived(String person, NodeProcess node) {
+        places.put(person, node);
+    }
+
+    /** Marks the messages that a killed node may have held. */
+    void killed(NodeProcess node) {
+        long now = System.nanoTime();
+        for (TrackedMessage letter : all.values()) {
+            if (letter.delivered == 0
+                    && !letter.returned
+                    && now - letter.written < FRESH.toNanos()
+                    && (letter.sender == node || letter.receiver == node || places.get(letter.to) == node)) {
+                letter.killed = true;
+            }
+        }
+    }
+
+    TrackedMessage write(String from, String to) {
+        TrackedMessage letter =
+                new TrackedMessage("l" + numbers.incrementAndGet(), from, to, places.get(from), places.get(to));
+        all.put(letter.id, letter);
+        return letter;
+    }
+
+    void acknowledged(TrackedMessage letter) {
+        letter.acknowledged = true;
+    }
+
+    void delivered(String id) {
+        TrackedMessage letter = all.get(id);
+        if (letter != null) {
+            synchronized (letter) {
+                letter.delivered++;
+            }
+            longest.accumulateAndGet(System.nanoTime() - letter.written, Math::max);
+        }
+    }
+
+    void returned(String id) {
+        TrackedMessage letter = all.get(id);
+        if (letter != null) {
+            letter.returned = true;
+        }
+    }
+
+    /** Returns the highest latency. */
+    Duration longest() {
+        return Duration.ofNanos(longest.get());
+    }
+
+    List<TrackedMessage> missing() {
+        return all.values().stream().filter(TrackedMessage::missing).toList();
+    }
+
+    Count count() {
+        List<TrackedMessage> letters = new ArrayList<>(all.values());
+        return new Count(
+                letters.size(),
+                letters.stream().filter(letter -> letter.acknowledged).count(),
+                letters.stream().filter(letter -> letter.delivered > 0).count(),
+                letters.stream().filter(letter -> letter.returned).count(),
+                letters.stream()
+                        .mapToLong(letter -> Math.max(0, letter.delivered - 1))
+                        .sum(),
+                letters.stream().filter(TrackedMessage::missing).count());
+    }
+}

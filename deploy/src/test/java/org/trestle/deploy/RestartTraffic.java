@@ -1,0 +1,119 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.trestle.deploy.bridge.BridgeTraffic;
+import org.trestle.deploy.bridge.MessageFlow;
+
+/**
+ * Three users and two call bridges that exchange messages continuously while each node in turn is drained and
+ * restarted.
+ */
+final class RestartTraffic implements AutoCloseable {
+    private static final List<String> PEOPLE = List.of("alice", "bob", "carol");
+    private static final long EVERY_MILLIS = 20;
+
+    private final TestResources closing = new TestResources();
+    private final MessageTracker letters = new MessageTracker();
+    private final List<ChatTrafficClient> people = new ArrayList<>();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final TestCluster cluster;
+    private final BridgeTraffic bridges;
+    private int turn;
+
+    /** Starts the traffic once all clients are connected. */
+    RestartTraffic(TestCluster cluster) {
+        this.cluster = cluster;
+        for (String name : PEOPLE) {
+            cluster.addUser(name, name);
+        }
+        Map<String, String> secrets = Map.of(
+                "cb1." + TestCluster.DOMAIN,
+                cluster.addBridge("cb1"),
+                "cb2." + TestCluster.DOMAIN,
+                cluster.addBridge("cb2"));
+        List<InetSocketAddress> ports =
+                Stream.of(1, 2, 3).map(cluster::components).toList();
+        bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
+        for (int i = 0; i < PEOPLE.size(); i++) {
+            String name = PEOPLE.get(i);
+            people.add(closing.add(new ChatTrafficClient(name, name, cluster.nodes(), i, letters)));
+        }
+        bridges.connect();
+        Await.untilTrue(
+                Await.TIMEOUT, () -> "all are there", () -> people.stream().allMatch(ChatTrafficClient::ready));
+        bridges.send(EVERY_MILLIS);
+        timer.scheduleAtFixedRate(this::write, 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void write() {
+        turn++;
+        people.get(turn % PEOPLE.size()).write(PEOPLE.get(turn / PEOPLE.size() % PEOPLE.size()));
+    }
+
+    /** Drains and restarts a node, and waits until the cluster has recovered. */
+    void restart(NodeProcess node) throws Exception {
+        drain(node);
+        assertNotEquals("LEADER", node.state());
+        node.stop();
+        node.start();
+        node.awaitConsole();
+        cluster.awaitHealthy();
+    }
+
+    /** Retries while the previous node is still marked as draining. Older releases word that refusal differently. */
+    static void drain(NodeProcess node) {
+        Await.until(Await.TIMEOUT, () -> node.name() + " is emptied", () -> {
+            AdminSocket.Answer answer = node.tryCommand("node", "drain", "--wait", "90");
+            boolean early = answer != null
+                    && !answer.succeeded()
+                    && (answer.text().contains("is already draining")
+                            || answer.text().contains("is being emptied already"));
+            if (answer != null && !answer.succeeded() && !early) {
+                throw new AssertionError(node.name() + "$ node drain --wait 90\n" + answer.text());
+            }
+            return answer == null || early ? null : answer;
+        });
+    }
+
+    /** Stops the traffic, and waits until each message has been delivered or returned. */
+    void assertNothingLost(String what) throws InterruptedException {
+        timer.shutdown();
+        assertTrue(timer.awaitTermination(60, TimeUnit.SECONDS));
+        bridges.stopSending();
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "everything has arrived: " + letters.count() + " " + letters.missing(),
+                () -> letters.count().missing() == 0 && lost() == 0);
+        MessageTracker.Count count = letters.count();
+        System.out.println(what + ": " + count + "; the longest way of a message took "
+                + letters.longest().toMillis() + " ms, of a stanza between call bridges "
+                + bridges.exchanges().stream()
+                        .mapToLong(MessageFlow::longestMillis)
+                        .max()
+                        .orElse(0) + " ms");
+        assertTrue(count.delivered() > 100L * PEOPLE.size(), "people wrote: " + count);
+        for (MessageFlow exchange : bridges.exchanges()) {
+            assertTrue(exchange.deliveredCount() > 0);
+        }
+    }
+
+    private long lost() {
+        return bridges.exchanges().stream().mapToLong(MessageFlow::lost).sum();
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        closing.close();
+    }
+}

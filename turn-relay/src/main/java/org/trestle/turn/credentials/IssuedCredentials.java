@@ -1,0 +1,11 @@
+package org.trestle.turn.credentials;
+
+import java.time.Instant;
+
+/** Newly issued credentials for an authenticated user. */
+public record IssuedCredentials(String username, String password, Instant expires, int epoch) {
+    @Override
+    public String toString() {
+        return "Issued[" + username + ", epoch=" + epoch + "]";
+    }
+}

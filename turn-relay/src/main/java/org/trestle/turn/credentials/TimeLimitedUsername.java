@@ -1,0 +1,67 @@
+package org.trestle.turn.credentials;
+
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.util.Base64;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The username of time-limited credentials, {@code expiry:name}, as in the REST API of other TURN servers: the expiry
+ * in seconds since 1970 and the user for whom the credentials were issued. The password is the Base64-encoded HMAC-SHA1
+ * of the username. After a user has been revoked, the form is {@code expiry;generation:name}. Other usernames never
+ * have a semicolon before the colon, so everything after the colon belongs to the name.
+ *
+ * @param generation 0 if the username contains no generation
+ */
+public record TimeLimitedUsername(Instant expiry, long generation, String name) {
+    private static final int MAX_DIGITS = 12;
+
+    /** Parses a username. Returns null if it is not time-limited. */
+    public static @Nullable TimeLimitedUsername parse(String username) {
+        int colon = username.indexOf(':');
+        String head = colon < 0 ? username : username.substring(0, colon);
+        int semicolon = head.indexOf(';');
+        long expiry = number(semicolon < 0 ? head : head.substring(0, semicolon));
+        long generation = semicolon < 0 ? 0 : number(head.substring(semicolon + 1));
+        if (expiry < 0 || generation < 0 || (semicolon >= 0 && colon < 0)) {
+            return null;
+        }
+        return new TimeLimitedUsername(
+                Instant.ofEpochSecond(expiry), generation, colon < 0 ? "" : username.substring(colon + 1));
+    }
+
+    /** Parses a decimal number. Returns a negative value if the text is not a number or has too many digits. */
+    private static long number(String digits) {
+        if (digits.isEmpty() || digits.length() > MAX_DIGITS) {
+            return -1;
+        }
+        long number = 0;
+        for (int i = 0; i < digits.length(); i++) {
+            char digit = digits.charAt(i);
+            if (digit < '0' || digit > '9') {
+                return -1;
+            }
+            number = number * 10 + (digit - '0');
+        }
+        return number;
+    }
+
+    /** Returns the value of the USERNAME attribute. */
+    public String username() {
+        return expiry.getEpochSecond() + (generation == 0 ? "" : ";" + generation) + ":" + name;
+    }
+
+    /** Derives the password from {@code secret}. */
+    static String password(String secret, String username) {
+        try {
+            Mac mac = Mac.getInstance("HmacSHA1");
+            mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA1"));
+            return Base64.getEncoder().encodeToString(mac.doFinal(username.getBytes(StandardCharsets.UTF_8)));
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("this Java runtime lacks HmacSHA1", missing);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package org.trestle.turn.journal;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.turn.relay.AllocationView;
+import org.trestle.turn.relay.FiveTuple;
+import org.trestle.turn.relay.RelayEventListener;
+import org.trestle.turn.relay.RelayRefusal;
+
+/**
+ * Logs refusals at the rate that {@link RefusalTracker} allows. Refusals that are part of a normal exchange (the initial
+ * 401, a stale nonce) are only counted. Thread-safe.
+ */
+public final class RelayEventLogger implements RelayEventListener {
+    private static final Logger log = LoggerFactory.getLogger("org.trestle.turn.refused");
+
+    private final LongSupplier clock;
+    private final Object lock = new Object();
+    private final Map<String, KeyUse> keys = new HashMap<>();
+    private final RefusalTracker<RelayRefusal> refusals;
+
+    /**
+     * The usage of a key on this node.
+     *
+     * @param allocations the number of allocations created with the key since the node started
+     * @param last the time of the latest such allocation
+     */
+    public record KeyUse(long allocations, Instant last) {}
+
+    /** @param clock the wall clock in milliseconds since 1970 */
+    public RelayEventLogger(LongSupplier clock) {
+        this.clock = clock;
+        this.refusals = new RefusalTracker<>(
+                clock, refusal -> label(refusal) + " code=" + refusal.code().number(), "turn refusals");
+    }
+
+    @Override
+    public void opened(AllocationView allocation) {
+        Instant now = Instant.ofEpochMilli(clock.getAsLong());
+        synchronized (lock) {
+            KeyUse before = keys.get(allocation.keyLabel());
+            if (before != null || keys.size() < RefusalTracker.MAX_ENTRIES) {
+                keys.put(allocation.keyLabel(), new KeyUse(before == null ? 1 : before.allocations() + 1, now));
+            }
+        }
+    }
+
+    @Override
+    public void closed(AllocationView allocation, String why) {
+        if (log.isDebugEnabled()) {
+            log.debug(
+                    "user={} client={} allocation ended: {}",
+                    TerminalEscaper.quoted(allocation.username(), RefusalTracker.MAX_NAME_LENGTH),
+                    allocation.client(),
+                    why);
+        }
+    }
+
+    @Override
+    public void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail) {
+        if (reason.isNormal()) {
+            return;
+        }
+        String line = line(client.client().ip().getHostAddress(), username, reason, detail);
+        if (line != null) {
+            log.warn("{}", line);
+        }
+    }
+
+    /** Counts a refusal. Returns the line to log, or null if the rate limit suppresses it. */
+    @Nullable
+    String line(String address, @Nullable String username, RelayRefusal reason, String detail) {
+        return refusals.add(reason, address, username, detail.isEmpty() ? reason.description() : detail);
+    }
+
+    /** Returns the recorded refusals, most recent first. */
+    public List<RefusalSummary<RelayRefusal>> refusals() {
+        return refusals.refusals();
+    }
+
+    /** Returns the usage of each key by its label. */
+    public Map<String, KeyUse> keys() {
+        synchronized (lock) {
+            return new TreeMap<>(keys);
+        }
+    }
+
+    /** Returns the label of a refusal in counters and logs, for example {@code wrong-password}. */
+    public static String label(RelayRefusal reason) {
+        return reason.name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
+    }
+}

@@ -1,0 +1,135 @@
+package org.trestle.turn.net;
+
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.relay.ClientLeg;
+import org.trestle.turn.relay.FiveTuple;
+import org.trestle.turn.relay.PeerConnection;
+import org.trestle.turn.relay.SiblingRelays;
+import org.trestle.turn.relay.Transport;
+
+/**
+ * Forwards messages to the relay of another event loop. On that loop, a proxy leg represents the client and sends
+ * through the original leg. Later messages from the client are also forwarded for as long as the proxy leg has an
+ * allocation.
+ */
+final class CrossLoopForwarder implements SiblingRelays {
+
+    /**
+     * The proxy legs that have an allocation. A datagram from the same client may still be in flight with a separate
+     * proxy leg.
+     */
+    private final Map<FiveTuple, ProxyLeg> kept = new ConcurrentHashMap<>();
+
+    private volatile List<RelayLoop> loops = List.of();
+
+    void setLoops(List<RelayLoop> all) {
+        loops = all;
+    }
+
+    @Override
+    public boolean forward(int index, ClientLeg leg, ByteBuf message) {
+        List<RelayLoop> all = loops;
+        if (index >= all.size() || !(leg instanceof ForwardableLeg from)) {
+            return false;
+        }
+        RelayLoop targetLoop = all.get(index);
+        ProxyLeg passed = new ProxyLeg(leg, from, targetLoop, kept);
+        passed.forward(RelayLoop.copy(message));
+        return true;
+    }
+
+    /** A leg whose messages can be forwarded to another event loop. */
+    interface ForwardableLeg {
+
+        /** Returns the event loop that owns the leg. */
+        Executor eventLoop();
+
+        /** Forwards later messages to {@code target}, or stops forwarding if it is null. */
+        void setForwardTarget(@Nullable ProxyLeg target);
+    }
+
+    /** The proxy for a client's leg on the other event loop. */
+    static final class ProxyLeg extends ClientLeg {
+        private final ClientLeg leg;
+        private final ForwardableLeg from;
+        private final RelayLoop targetLoop;
+        private final Map<FiveTuple, ProxyLeg> legs;
+
+        ProxyLeg(ClientLeg leg, ForwardableLeg from, RelayLoop targetLoop, Map<FiveTuple, ProxyLeg> legs) {
+            super(leg.fiveTuple());
+            this.leg = leg;
+            this.from = from;
+            this.targetLoop = targetLoop;
+            this.legs = legs;
+        }
+
+        /** Forwards a message from the client. The message must have its own buffer. */
+        void forward(ByteBuf message) {
+            if (!targetLoop.tryReserveForwardSlot()) {
+                message.release();
+                return;
+            }
+            targetLoop.executor().execute(() -> {
+                targetLoop.releaseForwardSlot();
+                targetLoop.relay().fromClient(current(), message);
+            });
+        }
+
+        /**
+         * Returns the leg that has the client's allocation, if an earlier message created one. A retransmitted request
+         * can arrive before the client's own event loop has learned where to forward its messages.
+         */
+        private ProxyLeg current() {
+            ProxyLeg known = legs.get(fiveTuple());
+            if (known == null || known.targetLoop != targetLoop) {
+                return this;
+            }
+            return known.leg == leg || transport() == Transport.UDP ? known : this;
+        }
+
+        /** Reports that the client's connection has closed. */
+        void disconnected() {
+            targetLoop.executor().execute(() -> targetLoop.relay().clientClosed(this));
+        }
+
+        @Override
+        public void send(ByteBuf message) {
+            ByteBuf copy = RelayLoop.copy(message);
+            message.release();
+            from.eventLoop().execute(() -> leg.send(copy));
+        }
+
+        @Override
+        public void close() {
+            from.eventLoop().execute(leg::close);
+        }
+
+        @Override
+        public void retained() {
+            legs.put(fiveTuple(), this);
+            from.eventLoop().execute(() -> {
+                from.setForwardTarget(this);
+                leg.retained();
+            });
+        }
+
+        @Override
+        public void released() {
+            legs.remove(fiveTuple(), this);
+            from.eventLoop().execute(() -> {
+                from.setForwardTarget(null);
+                leg.released();
+            });
+        }
+
+        @Override
+        public void splice(PeerConnection peer) {
+            from.eventLoop().execute(() -> leg.splice(peer));
+        }
+    }
+}

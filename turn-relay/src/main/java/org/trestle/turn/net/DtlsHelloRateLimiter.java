@@ -1,0 +1,38 @@
+package org.trestle.turn.net;
+
+import org.trestle.turn.relay.NetworkRateLimiter;
+import org.trestle.turn.stun.TransportAddress;
+
+/**
+ * Limits the rate of DTLS ClientHello messages on one event loop. Each costs as much as a dozen packets, and its sender
+ * is unverified. One network may use a quarter of the rate, so that it cannot lock out the others. Confined to one
+ * event loop.
+ */
+final class DtlsHelloRateLimiter {
+    private static final int SHARES = 4;
+    private static final long SECOND = 1_000_000_000L;
+
+    /** The maximum burst, expressed as time at the configured rate. It bounds how long handshakes can delay media. */
+    private static final long BURST = SECOND / 10;
+
+    private final long nanosPerHello;
+    private final NetworkRateLimiter networks;
+    private long allPaidUntil;
+
+    /** @param secret the hash seed, which prevents attackers from choosing networks that collide */
+    DtlsHelloRateLimiter(int perSecond, long secret, long now) {
+        nanosPerHello = SECOND / perSecond;
+        networks = new NetworkRateLimiter(Math.max(1, perSecond / SHARES), BURST, secret, now);
+        allPaidUntil = now;
+    }
+
+    /** Returns whether a message from {@code client} may be processed, and counts it if so. */
+    boolean allows(TransportAddress client, long now) {
+        long ahead = Math.max(allPaidUntil - now, 0);
+        if (ahead > BURST || !networks.allows(client, now)) {
+            return false;
+        }
+        allPaidUntil = now + ahead + nanosPerHello;
+        return true;
+    }
+}

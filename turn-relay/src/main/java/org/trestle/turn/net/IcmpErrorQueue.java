@@ -1,0 +1,169 @@
+package org.trestle.turn.net;
+
+import com.sun.jna.Native;
+import io.netty.channel.unix.Buffer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.turn.stun.TransportAddress;
+
+/**
+ * Reads the ICMP errors that the kernel queues for a socket with IP_RECVERR. This needs recvmsg with MSG_ERRQUEUE, the
+ * one system call that netty lacks. Each event loop has one instance, which must be called only on that loop.
+ */
+final class IcmpErrorQueue {
+    private static final Logger LOG = LoggerFactory.getLogger(IcmpErrorQueue.class);
+
+    private static final int MSG_ERRQUEUE = 0x2000;
+    private static final int MSG_DONTWAIT = 0x40;
+    private static final int AF_INET = 2;
+    private static final int AF_INET6 = 10;
+    private static final int SOL_IP = 0;
+    private static final int IP_RECVERR = 11;
+    private static final int SOL_IPV6 = 41;
+    private static final int IPV6_RECVERR = 25;
+    private static final int ORIGIN_ICMP = 2;
+    private static final int ORIGIN_ICMP6 = 3;
+
+    // One block of memory holds a struct msghdr, a sockaddr, the control messages, a struct iovec and its data.
+    private static final int NAME = 64;
+    private static final int NAME_BYTES = 28;
+    private static final int CONTROL = 96;
+    private static final int CONTROL_BYTES = 256;
+    private static final int IOVEC = CONTROL + CONTROL_BYTES;
+    private static final int DATA = IOVEC + 16;
+    private static final int DATA_BYTES = 16;
+    private static final int CONTROL_HEADER = 16;
+
+    private static final boolean AVAILABLE = load();
+
+    private final ByteBuffer memory =
+            ByteBuffer.allocateDirect(DATA + DATA_BYTES).order(ByteOrder.nativeOrder());
+    private final long address = Buffer.memoryAddress(memory);
+
+    /** The C library. It is a separate class so that the outer class also loads where JNA does not. */
+    private static final class Library {
+        private Library() {}
+
+        static {
+            Native.register(Library.class, "c");
+        }
+
+        static native long recvmsg(int fd, long message, int flags);
+
+        static boolean isFor64Bits() {
+            return Native.POINTER_SIZE == 8;
+        }
+    }
+
+    /**
+     * An ICMP error that a router or the peer's host sent about a datagram.
+     *
+     * @param peer the destination of the datagram
+     * @param type the ICMP type for an IPv4 peer, or the ICMPv6 type for an IPv6 peer
+     * @param data the next hop's MTU if the datagram was too big, otherwise 0
+     */
+    record Icmp(TransportAddress peer, int type, int code, int data) {}
+
+    private static boolean load() {
+        // JNA unpacks its native library into the home directory, which services often lack. Use netty's directory
+        // instead.
+        if (System.getProperty("jna.tmpdir") == null) {
+            System.setProperty(
+                    "jna.tmpdir", System.getProperty("io.netty.native.workdir", System.getProperty("java.io.tmpdir")));
+        }
+        try {
+            if (Library.isFor64Bits()) {
+                return true;
+            }
+            LOG.info("ICMP errors from peers are not forwarded to clients: this is a 32-bit host");
+        } catch (LinkageError missing) {
+            LOG.info(
+                    "ICMP errors from peers are not forwarded to clients: the JNA library is missing or "
+                            + "cannot be loaded ({}); it needs a directory that allows execution for its native "
+                            + "code (-Djna.tmpdir=DIRECTORY)",
+                    missing.toString());
+        }
+        return false;
+    }
+
+    /** Returns whether this host supports the call. The first invocation may take 100 ms. */
+    static boolean available() {
+        return AVAILABLE;
+    }
+
+    /**
+     * Removes one entry from the error queue of a socket.
+     *
+     * @return false if the queue was empty
+     */
+    boolean next(int fd) {
+        memory.putLong(0, address + NAME);
+        memory.putInt(8, NAME_BYTES);
+        memory.putLong(16, address + IOVEC);
+        memory.putLong(24, 1);
+        memory.putLong(32, address + CONTROL);
+        memory.putLong(40, CONTROL_BYTES);
+        memory.putInt(48, 0);
+        memory.putLong(IOVEC, address + DATA);
+        memory.putLong(IOVEC + 8, DATA_BYTES);
+        return Library.recvmsg(fd, address, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
+    }
+
+    /** Returns the entry that {@link #next} read, or null if it is not an ICMP error, for example a local error. */
+    @Nullable
+    Icmp icmp() {
+        long end = CONTROL + Math.min(CONTROL_BYTES, memory.getLong(40));
+        int at = CONTROL;
+        while (at + CONTROL_HEADER + 16 <= end) {
+            long length = memory.getLong(at);
+            int level = memory.getInt(at + 8);
+            int type = memory.getInt(at + 12);
+            if ((level == SOL_IP && type == IP_RECVERR) || (level == SOL_IPV6 && type == IPV6_RECVERR)) {
+                return icmp(at + CONTROL_HEADER);
+            }
+            if (length < CONTROL_HEADER) {
+                return null;
+            }
+            at += (int) Math.min(CONTROL_BYTES, (length + 7) & ~7L);
+        }
+        return null;
+    }
+
+    /** Parses the struct sock_extended_err at offset {@code error}. */
+    private @Nullable Icmp icmp(int error) {
+        int origin = memory.get(error + 4);
+        TransportAddress peer = peer();
+        if (peer == null || (origin != ORIGIN_ICMP && origin != ORIGIN_ICMP6)) {
+            return null;
+        }
+        int type = memory.get(error + 5) & 0xff;
+        int code = memory.get(error + 6) & 0xff;
+        boolean tooBig = origin == ORIGIN_ICMP ? type == 3 && code == 4 : type == 2;
+        return new Icmp(peer, type, code, tooBig ? memory.getInt(error + 8) : 0);
+    }
+
+    private @Nullable TransportAddress peer() {
+        int port = (memory.get(NAME + 2) & 0xff) << 8 | (memory.get(NAME + 3) & 0xff);
+        int family = memory.getShort(NAME);
+        if (family == AF_INET) {
+            byte[] ip = new byte[4];
+            memory.get(NAME + 4, ip);
+            return new TransportAddress(DatagramBatcher.high(ip, 4), DatagramBatcher.low(ip, 4), port);
+        }
+        if (family == AF_INET6) {
+            byte[] ip = new byte[16];
+            memory.get(NAME + 8, ip);
+            return new TransportAddress(DatagramBatcher.high(ip, 16), DatagramBatcher.low(ip, 16), port);
+        }
+        return null;
+    }
+
+    /** Enables or disables the error queue of a socket. Disabling it discards the queued errors. */
+    static void setEnabled(io.netty.channel.epoll.LinuxSocket socket, boolean ipv6, boolean on)
+            throws java.io.IOException {
+        socket.setIntOpt(ipv6 ? SOL_IPV6 : SOL_IP, ipv6 ? IPV6_RECVERR : IP_RECVERR, on ? 1 : 0);
+    }
+}

@@ -1,0 +1,105 @@
+package org.trestle.turn.net;
+
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.turn.relay.PerAddressLimiter;
+import org.trestle.turn.stun.TransportAddress;
+
+/**
+ * Limits the number of connections, in total and per address. All event loops share one instance. Thread-safe and
+ * non-blocking.
+ */
+final class RelayConnectionLimiter {
+    /** The minimum interval between two log lines about refused connections. */
+    static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(RelayConnectionLimiter.class);
+
+    private final NetLimits limits;
+    private final LongSupplier nanos;
+    private final AtomicInteger total = new AtomicInteger();
+    private final PerAddressLimiter perAddress;
+    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong nextLogAt;
+
+    /** @param nanos a clock like {@link System#nanoTime} */
+    RelayConnectionLimiter(NetLimits limits, LongSupplier nanos) {
+        this.limits = limits;
+        this.nanos = nanos;
+        this.perAddress = new PerAddressLimiter(limits.maxConnectionsPerAddress());
+        this.nextLogAt = new AtomicLong(nanos.getAsLong());
+    }
+
+    /**
+     * Counts a connection. Returns null on success. If a limit is reached, does not count the connection and returns
+     * the counter for the refusal.
+     */
+    NetCounters.@Nullable Count acquire(TransportAddress client) {
+        NetCounters.Count tooMany = null;
+        if (total.incrementAndGet() > limits.maxConnections()) {
+            tooMany = NetCounters.Count.REFUSED_TOTAL;
+        } else if (!perAddress.tryAcquire(client)) {
+            tooMany = NetCounters.Count.REFUSED_PER_ADDRESS;
+        }
+        if (tooMany != null) {
+            total.decrementAndGet();
+            logRefusal(tooMany, client);
+        }
+        return tooMany;
+    }
+
+    void release(TransportAddress client) {
+        perAddress.release(client);
+        total.decrementAndGet();
+    }
+
+    /**
+     * Counts a connection against another address. Returns false, and changes nothing, if that address has reached its
+     * limit.
+     */
+    boolean move(TransportAddress from, TransportAddress to) {
+        if (!perAddress.tryAcquire(to)) {
+            logRefusal(NetCounters.Count.REFUSED_PER_ADDRESS, to);
+            return false;
+        }
+        perAddress.release(from);
+        return true;
+    }
+
+    int total() {
+        return total.get();
+    }
+
+    private void logRefusal(NetCounters.Count tooMany, TransportAddress client) {
+        String line = line(tooMany, client);
+        if (line != null) {
+            LOG.warn("{}", line);
+        }
+    }
+
+    /** Returns the log line for a refused connection, or null if the rate limit suppresses it. */
+    @Nullable
+    String line(NetCounters.Count tooMany, TransportAddress client) {
+        long now = nanos.getAsLong();
+        long from = nextLogAt.get();
+        refused.incrementAndGet();
+        if (now - from < 0 || !nextLogAt.compareAndSet(from, now + LOG_INTERVAL_NANOS)) {
+            return null;
+        }
+        long more = refused.getAndSet(0) - 1;
+        String why = tooMany == NetCounters.Count.REFUSED_TOTAL
+                ? "there are " + limits.maxConnections()
+                        + " connections already (trestle.turn.limits.connections raises this, up to one per 64 KiB of heap)"
+                : "this address has " + limits.maxConnectionsPerAddress()
+                        + " connections already (trestle.turn.limits.connections-per-address raises this; "
+                        + "behind a load balancer, set trestle.turn.proxies so that it can report the client's "
+                        + "address)";
+        return "connection refused client=" + client.ip().getHostAddress() + ": " + why
+                + (more > 0 ? " (" + more + " more were refused since the last line)" : "");
+    }
+}

@@ -1,0 +1,154 @@
+package org.trestle.turn.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.relay.Relay;
+import org.trestle.turn.stun.TurnFraming;
+
+/**
+ * Splits a client's stream into messages (RFC 8656 section 12.5) and passes them to the relay. Received bytes are
+ * copied once, into the event loop's packet memory, and the payload is forwarded from there.
+ */
+final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
+
+    /** The event that signals that the connection no longer has an allocation. */
+    static final Object RELEASED = new Object();
+
+    private final RelayLoop loop;
+    private final Relay relay;
+    private final StreamLeg leg;
+    private @Nullable ByteBuf remainder;
+    private boolean spliced;
+
+    TurnStreamDecoder(RelayLoop loop, Relay relay, StreamLeg leg) {
+        this.loop = loop;
+        this.relay = relay;
+        this.leg = leg;
+    }
+
+    StreamLeg leg() {
+        return leg;
+    }
+
+    /** Returns the size of the incomplete message. */
+    int heldBytes() {
+        return remainder == null ? 0 : remainder.capacity();
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        if (spliced) {
+            ctx.fireChannelRead(message);
+            return;
+        }
+        ByteBuf in = (ByteBuf) message;
+        try {
+            while (in.isReadable() && ctx.channel().isActive()) {
+                decodeChunk(ctx, in);
+            }
+        } finally {
+            in.release();
+        }
+    }
+
+    /** Appends as many bytes to the previous remainder as fit into one slot, and processes the complete messages. */
+    private void decodeChunk(ChannelHandlerContext ctx, ByteBuf in) {
+        int held = remainder == null ? 0 : remainder.readableBytes();
+        int size = Math.min(in.readableBytes(), PacketMemory.SLOT_BYTES - held);
+        int at = loop.datagrams().allocate(held + size);
+        ByteBuf view = loop.datagrams().memory().bytes();
+        if (remainder != null) {
+            view.setBytes(at, remainder, remainder.readerIndex(), held);
+            remainder.release();
+            remainder = null;
+        }
+        view.setBytes(at + held, in, in.readerIndex(), size);
+        in.skipBytes(size);
+        int end = at + held + size;
+        int left = frames(ctx, view, at, end);
+        if (left < end && ctx.channel().isActive()) {
+            remainder = ctx.alloc().directBuffer(end - left).writeBytes(view, left, end - left);
+        }
+    }
+
+    private int frames(ChannelHandlerContext ctx, ByteBuf view, int from, int end) {
+        int at = from;
+        view.setIndex(0, view.capacity());
+        while (end - at >= TurnFraming.PREFIX && ctx.channel().isActive()) {
+            int length = TurnFraming.frameLength(view, at);
+            if (length == TurnFraming.NOT_TURN
+                    || (!leg.isRetained() && length > loop.limits().unauthenticatedFrameBytes())) {
+                loop.counters().add(NetCounters.Count.NOT_TURN, 1);
+                ctx.close();
+                return end;
+            }
+            if (at + length > end) {
+                return at;
+            }
+            view.setIndex(at, at + length);
+            CrossLoopForwarder.ProxyLeg forwardTo = leg.forwardTo();
+            if (forwardTo == null) {
+                relay.fromClient(leg, view);
+            } else {
+                forwardTo.forward(RelayLoop.copy(view));
+            }
+            view.setIndex(0, view.capacity());
+            at += length;
+            if (spliced) {
+                return splicedRest(ctx, view, at, end);
+            }
+        }
+        return at;
+    }
+
+    /** Forwards the bytes that followed the ConnectionBind request, which are already meant for the peer. */
+    private int splicedRest(ChannelHandlerContext ctx, ByteBuf view, int at, int end) {
+        if (at < end) {
+            ctx.fireChannelRead(ctx.alloc().directBuffer(end - at).writeBytes(view, at, end - at));
+        }
+        return end;
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event == RELEASED) {
+            loop.unauthenticated(leg);
+        } else if (event == SpliceHandler.JOINED) {
+            spliced = true;
+        } else {
+            ctx.fireUserEventTriggered(event);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        releaseRemainder();
+        CrossLoopForwarder.ProxyLeg forwardTo = leg.forwardTo();
+        if (forwardTo == null) {
+            relay.clientClosed(leg);
+        } else {
+            forwardTo.disconnected();
+        }
+        ctx.fireChannelInactive();
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        releaseRemainder();
+    }
+
+    private void releaseRemainder() {
+        if (remainder != null) {
+            remainder.release();
+            remainder = null;
+        }
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        RelayLoop.failed(ctx.channel(), cause);
+    }
+}

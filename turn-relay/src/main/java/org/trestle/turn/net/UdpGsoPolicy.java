@@ -1,0 +1,51 @@
+package org.trestle.turn.net;
+
+/**
+ * Decides which datagrams of one socket may be sent with segmentation offload (UDP_SEGMENT). The kernel rejects a run
+ * whose datagrams exceed the route's MTU, although it would fragment and send each of them individually. It also
+ * rejects all runs if the device cannot segment them. Both conditions depend on the route, and a socket uses many
+ * routes, so a rejected size is retried after a while.
+ */
+final class UdpGsoPolicy {
+    /** The number of sends after which a rejection is forgotten. */
+    static final int BACKOFF_SENDS = 4_096;
+
+    /** The minimum IPv6 MTU less the headers. A smaller datagram is never rejected because of its size. */
+    private static final int MIN_PATH_PAYLOAD_BYTES = 1_232;
+
+    private static final int ANY = 0xffff;
+
+    private final int configuredMaxBytes;
+    private int maxSegmentBytes;
+    private int pause;
+
+    UdpGsoPolicy(boolean wanted) {
+        this.configuredMaxBytes = wanted ? ANY : 0;
+        this.maxSegmentBytes = configuredMaxBytes;
+    }
+
+    /**
+     * Returns the maximum size of the datagrams in a run, or 0 if segmentation is disabled. Called once each time the
+     * socket sends.
+     */
+    int maxSegmentBytes() {
+        if (pause > 0 && --pause == 0) {
+            maxSegmentBytes = configuredMaxBytes;
+        }
+        return maxSegmentBytes;
+    }
+
+    /** Records that the kernel rejected a run of datagrams of {@code size} bytes. */
+    void refused(int error, int size) {
+        // Kernels before 6.14 return EINVAL both for an oversized datagram and for unsupported segmentation.
+        boolean tooLong = error == DatagramSyscalls.EMSGSIZE
+                || (error == DatagramSyscalls.EINVAL && size > MIN_PATH_PAYLOAD_BYTES);
+        if (tooLong) {
+            maxSegmentBytes = Math.min(maxSegmentBytes, size - 1);
+            pause = BACKOFF_SENDS;
+        } else if (error == DatagramSyscalls.EIO || error == DatagramSyscalls.EINVAL) {
+            maxSegmentBytes = 0;
+            pause = BACKOFF_SENDS;
+        }
+    }
+}

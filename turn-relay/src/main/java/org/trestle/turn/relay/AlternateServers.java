@@ -1,0 +1,51 @@
+package org.trestle.turn.relay;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.stun.TransportAddress;
+
+/** Decides whether this relay accepts new allocations, and selects an alternate server if it does not. Thread-safe. */
+public interface AlternateServers {
+
+    /** Returns whether new allocations are refused, with 300 if there is an alternate server and with 508 otherwise. */
+    boolean isDraining();
+
+    /**
+     * Returns a running relay that supports the transport and address family of {@code client}, or null if none is
+     * known.
+     */
+    @Nullable
+    TransportAddress alternateFor(FiveTuple client);
+
+    /**
+     * Returns such a relay with free capacity, for use when this relay is full. If the result is null, the client gets
+     * 508.
+     */
+    @Nullable
+    TransportAddress alternateWithCapacity(FiveTuple client);
+
+    /**
+     * Returns a name that the certificate of {@code alternate} covers, or null if none is known. TLS and DTLS clients
+     * need it (RFC 8489 section 10).
+     */
+    default @Nullable String nameAt(TransportAddress alternate) {
+        return null;
+    }
+
+    /** Accepts every allocation and knows no alternate server. */
+    AlternateServers NONE = new AlternateServers() {
+        @Override
+        public boolean isDraining() {
+            return false;
+        }
+
+        @Override
+        public @Nullable TransportAddress alternateFor(FiveTuple client) {
+            return null;
+        }
+
+        @Override
+        public @Nullable TransportAddress alternateWithCapacity(FiveTuple client) {
+            return null;
+        }
+    };
+}

@@ -1,0 +1,35 @@
+package org.trestle.turn.relay;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives the events of a relay, for logging and usage statistics. It is called on the event loop and must not block.
+ * Individual packets are not reported.
+ */
+public interface RelayEventListener {
+
+    void opened(AllocationView allocation);
+
+    /** @param why a description, for example {@code the client ended it} */
+    void closed(AllocationView allocation, String why);
+
+    /**
+     * Called when a request was refused.
+     *
+     * @param username the untrusted username that the client sent; null if it sent none
+     * @param detail specifics of this case, for example {@code expired 3 h ago}; may be empty
+     */
+    void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail);
+
+    /** Ignores all events. */
+    RelayEventListener NONE = new RelayEventListener() {
+        @Override
+        public void opened(AllocationView allocation) {}
+
+        @Override
+        public void closed(AllocationView allocation, String why) {}
+
+        @Override
+        public void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail) {}
+    };
+}

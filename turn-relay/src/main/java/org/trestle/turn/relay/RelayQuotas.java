@@ -1,0 +1,29 @@
+package org.trestle.turn.relay;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.stun.TransportAddress;
+
+/** The quotas per account and in total. All event loops share one instance. Thread-safe and non-blocking. */
+public interface RelayQuotas {
+
+    /**
+     * Acquires quota for one allocation of {@code account}.
+     *
+     * @param client the client, whose address has a quota too
+     * @return null on success; otherwise {@link RelayRefusal#USER_QUOTA}, {@link RelayRefusal#ADDRESS_QUOTA} or
+     *     {@link RelayRefusal#TOTAL_QUOTA}, and nothing was acquired
+     */
+    @Nullable
+    RelayRefusal acquire(String account, TransportAddress client);
+
+    /** Releases the quota that {@link #acquire} acquired for the same account and client. */
+    void release(String account, TransportAddress client);
+
+    /** The bandwidth of {@code account}, shared by its allocations; null when there is no limit. */
+    @Nullable
+    BandwidthLimiter bandwidth(String account);
+
+    /** The bandwidth of all allocations together; null when there is no limit. */
+    @Nullable
+    BandwidthLimiter totalBandwidth();
+}

@@ -1,0 +1,208 @@
+package org.trestle.turn.relay;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.stun.AttributeType;
+import org.trestle.turn.stun.LongTermKey;
+import org.trestle.turn.stun.MessageIntegrity;
+import org.trestle.turn.stun.PasswordAlgorithm;
+import org.trestle.turn.stun.StunMessage;
+import org.trestle.turn.stun.StunMethod;
+
+/**
+ * The server side of the long-term credential mechanism. It performs the checks of RFC 8489 section 9.2.4 in the
+ * specified order. The operator sees the actual cause of each refusal, but all 401 responses look the same to the
+ * client.
+ *
+ * <p>An expired credential cannot create an allocation, but it still authenticates the owner of an existing one,
+ * because a call may outlast its credential.
+ */
+final class TurnAuthenticator {
+    /** RFC 8489 section 14.3: fewer than 509 bytes. */
+    private static final int MAX_USERNAME = 508;
+
+    private static final int USERHASH_BYTES = 32;
+
+    /** PASSWORD-ALGORITHMS as {@link org.trestle.turn.stun.StunWriter#passwordAlgorithms} writes it. */
+    private static final byte[] OFFERED = {0, 2, 0, 0, 0, 1, 0, 0};
+
+    /**
+     * A dummy password of typical length. It is turned into a key like a real password, but never authenticates a
+     * request.
+     */
+    private static final String DUMMY_PASSWORD = "0123456789abcdefghijklmnopqr";
+
+    private final RelayCredentials credentials;
+    private final String realmText;
+    private final byte[] realm;
+    private final TurnNonces nonces;
+    private final MessageIntegrity integrity;
+    private final TurnResponder answers;
+    private final RelayClock clock;
+    private @Nullable String withdrawn;
+
+    TurnAuthenticator(Relay.Dependencies parts, TurnNonces nonces, MessageIntegrity integrity, TurnResponder answers) {
+        this.credentials = parts.credentials();
+        this.realmText = parts.settings().realm();
+        this.realm = realmText.getBytes(StandardCharsets.UTF_8);
+        this.clock = parts.clock();
+        this.nonces = nonces;
+        this.integrity = integrity;
+        this.answers = answers;
+    }
+
+    /** Authenticates {@code request}. Returns null if it was refused, in which case it has already been answered. */
+    @Nullable
+    VerifiedCredential authenticate(ClientLeg leg, StunMessage request) {
+        withdrawn = null;
+        if (!request.has(AttributeType.MESSAGE_INTEGRITY) && !request.has(AttributeType.MESSAGE_INTEGRITY_SHA256)) {
+            answers.challenge(leg, request, null, RelayRefusal.CHALLENGE, "");
+            return null;
+        }
+        byte[] name = request.value(AttributeType.USERNAME);
+        byte[] hash = request.value(AttributeType.USERHASH);
+        byte[] nonce = request.value(AttributeType.NONCE);
+        byte[] claimedRealm = request.value(AttributeType.REALM);
+        String displayName = name == null ? null : new String(name, StandardCharsets.UTF_8);
+        String wrong = validateAttributes(name, hash, nonce, claimedRealm);
+        if (nonce == null || !wrong.isEmpty()) {
+            answers.refuseUnauthenticated(leg, request, displayName, RelayRefusal.BAD_REQUEST, wrong);
+            return null;
+        }
+        PasswordAlgorithm algorithm = algorithm(request, nonce);
+        if (algorithm == null) {
+            answers.refuseUnauthenticated(
+                    leg,
+                    request,
+                    displayName,
+                    RelayRefusal.BAD_REQUEST,
+                    "password algorithms other than those offered");
+            return null;
+        }
+        if (!Arrays.equals(claimedRealm, realm)) {
+            answers.challenge(leg, request, displayName, RelayRefusal.WRONG_REALM, "");
+            return null;
+        }
+        RelayCredentials.LookupResult answer = name != null ? credentials.byName(name) : byHash(hash);
+        VerifiedCredential proof = answer instanceof RelayCredentials.KnownUser known
+                ? verifyKnownUser(leg, request, known, algorithm)
+                : verifyUnknownUser(leg, request, displayName, (RelayCredentials.UnknownUser) answer, algorithm);
+        if (proof != null && nonces.verify(nonce, leg.fiveTuple(), clock.nanos()) == TurnNonces.Verdict.STALE) {
+            answers.challenge(leg, request, proof.user().username(), RelayRefusal.STALE_NONCE, "");
+            return null;
+        }
+        return proof;
+    }
+
+    /**
+     * Returns the username if the last request was correctly signed with credentials that the operator has withdrawn,
+     * otherwise null.
+     */
+    @Nullable
+    String withdrawn() {
+        return withdrawn;
+    }
+
+    private RelayCredentials.LookupResult byHash(byte @Nullable [] hash) {
+        return credentials.byHash(hash == null ? new byte[0] : hash);
+    }
+
+    /** Describes a missing or invalid authentication attribute. Returns an empty string if there is none. */
+    private static String validateAttributes(
+            byte @Nullable [] name, byte @Nullable [] hash, byte @Nullable [] nonce, byte @Nullable [] claimedRealm) {
+        if (nonce == null || claimedRealm == null) {
+            return "signed, but without " + (nonce == null ? "NONCE" : "REALM");
+        }
+        if ((name == null) == (hash == null)) {
+            return name == null ? "signed, but without USERNAME or USERHASH" : "both USERNAME and USERHASH";
+        }
+        if (name != null && (name.length == 0 || name.length > MAX_USERNAME)) {
+            return "USERNAME has " + name.length + " bytes";
+        }
+        return hash != null && hash.length != USERHASH_BYTES ? "USERHASH has " + hash.length + " bytes" : "";
+    }
+
+    /** Returns the algorithm from which the key was derived, or null if the selection was tampered with in transit. */
+    private static @Nullable PasswordAlgorithm algorithm(StunMessage request, byte[] nonce) {
+        byte[] chosen = request.value(AttributeType.PASSWORD_ALGORITHM);
+        byte[] offered = request.value(AttributeType.PASSWORD_ALGORITHMS);
+        if (TurnNonces.cookieOf(nonce).isEmpty() || (chosen == null && offered == null)) {
+            return PasswordAlgorithm.MD5;
+        }
+        if (chosen == null || chosen.length != 4 || chosen[2] != 0 || chosen[3] != 0) {
+            return null;
+        }
+        int number = ((chosen[0] & 0xff) << 8) | (chosen[1] & 0xff);
+        return Arrays.equals(offered, OFFERED) ? PasswordAlgorithm.of(number) : null;
+    }
+
+    private @Nullable VerifiedCredential verifyKnownUser(
+            ClientLeg leg, StunMessage request, RelayCredentials.KnownUser user, PasswordAlgorithm algorithm) {
+        for (RelayCredentials.Key key : user.keys()) {
+            byte[] bytes = key.bytes(algorithm);
+            if (bytes != null && integrity.check(request, bytes) == MessageIntegrity.Check.RIGHT) {
+                return new VerifiedCredential(user, key.label(), bytes, request.has(AttributeType.PASSWORD_ALGORITHM));
+            }
+        }
+        RetiredKeyMatch signed = signedWith(request, user.retired(), algorithm);
+        if (signed == null) {
+            answers.challenge(
+                    leg, request, user.username(), RelayRefusal.WRONG_PASSWORD, credentials.mismatch(user.username()));
+            return null;
+        }
+        return handleRetiredKey(leg, request, user.username(), signed);
+    }
+
+    private @Nullable VerifiedCredential verifyUnknownUser(
+            ClientLeg leg,
+            StunMessage request,
+            @Nullable String displayName,
+            RelayCredentials.UnknownUser answer,
+            PasswordAlgorithm algorithm) {
+        if (answer.retired().isEmpty()) {
+            // Do as much work as for a known user, so that timing does not reveal which users exist.
+            byte[] name = request.value(AttributeType.USERNAME);
+            integrity.check(
+                    request, LongTermKey.of(algorithm, name == null ? OFFERED : name, realmText, DUMMY_PASSWORD));
+        }
+        RetiredKeyMatch signed = signedWith(request, answer.retired(), algorithm);
+        if (signed == null) {
+            answers.challenge(leg, request, displayName, answer.reason(), answer.detail());
+            return null;
+        }
+        return handleRetiredKey(leg, request, displayName, signed);
+    }
+
+    /** A key that is no longer valid, and the key bytes with which a request was signed. */
+    private record RetiredKeyMatch(RelayCredentials.RetiredKey retired, byte[] key) {}
+
+    private @Nullable RetiredKeyMatch signedWith(
+            StunMessage request, List<RelayCredentials.RetiredKey> keys, PasswordAlgorithm algorithm) {
+        for (RelayCredentials.RetiredKey retired : keys) {
+            byte[] bytes = retired.key().bytes(algorithm);
+            if (bytes != null && integrity.check(request, bytes) == MessageIntegrity.Check.RIGHT) {
+                return new RetiredKeyMatch(retired, bytes);
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Accepts a key that has merely expired, unless the request is an Allocate. Otherwise refuses the request with the
+     * key's reason.
+     */
+    private @Nullable VerifiedCredential handleRetiredKey(
+            ClientLeg leg, StunMessage request, @Nullable String username, RetiredKeyMatch signed) {
+        RelayCredentials.RetiredKey retired = signed.retired();
+        if (username != null && retired.reason().isExpiry() && request.method() != StunMethod.ALLOCATE) {
+            RelayCredentials.KnownUser user = RelayCredentials.KnownUser.expired(username, retired.key());
+            boolean sha256 = request.has(AttributeType.PASSWORD_ALGORITHM);
+            return new VerifiedCredential(user, retired.key().label(), signed.key(), sha256);
+        }
+        answers.challenge(leg, request, username, retired.reason(), retired.detail());
+        withdrawn = retired.reason().isWithdrawal() ? username : null;
+        return null;
+    }
+}

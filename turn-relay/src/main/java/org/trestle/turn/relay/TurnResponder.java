@@ -1,0 +1,226 @@
+package org.trestle.turn.relay;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import org.trestle.turn.stun.AttributeType;
+import org.trestle.turn.stun.ErrorCode;
+import org.trestle.turn.stun.KnownAttributes;
+import org.trestle.turn.stun.MessageIntegrity;
+import org.trestle.turn.stun.StunClass;
+import org.trestle.turn.stun.StunMessage;
+import org.trestle.turn.stun.StunWriter;
+import org.trestle.turn.stun.TransportAddress;
+import org.trestle.turn.stun.TurnFraming;
+
+/**
+ * Writes responses to clients, and counts and reports each refusal. To prevent amplification, a response to an
+ * unverified address is sent only if it is at most twice as long as the request.
+ */
+final class TurnResponder {
+    private final RelaySettings settings;
+    private final boolean anonymity;
+    private final RelayEventListener events;
+    private final RelayCounters counters;
+    private final RelayClock clock;
+    private final ByteBufAllocator allocator;
+    private final TurnNonces nonces;
+    private final ChallengeRateLimiter limit;
+    private final MessageIntegrity integrity;
+    private final StunWriter writer = new StunWriter();
+    private final byte[] realm;
+
+    TurnResponder(
+            Relay.Dependencies parts,
+            RelayCounters counters,
+            TurnNonces nonces,
+            ChallengeRateLimiter limit,
+            MessageIntegrity integrity) {
+        this.settings = parts.settings();
+        this.anonymity = parts.credentials().supportsUserHash();
+        this.events = parts.events();
+        this.counters = counters;
+        this.clock = parts.clock();
+        this.allocator = parts.allocator();
+        this.nonces = nonces;
+        this.limit = limit;
+        this.integrity = integrity;
+        this.realm = settings.realm().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Begins a success response, which {@link #send} signs and sends. */
+    StunWriter success(AuthenticatedRequest request) {
+        return writer.respond(buffer(), request.message(), StunClass.SUCCESS);
+    }
+
+    /** Signs what {@link #success} or {@link #error} began, and sends it. */
+    void send(AuthenticatedRequest request) {
+        sign(request.proof());
+        if (request.message().has(AttributeType.FINGERPRINT)) {
+            writer.fingerprint();
+        }
+        request.leg().send(writer.end());
+    }
+
+    /** Refuses an authenticated request. */
+    void refuse(AuthenticatedRequest request, RelayRefusal reason, String detail) {
+        report(request.leg(), request.proof().user().username(), reason, detail);
+        error(request, reason.code());
+        send(request);
+    }
+
+    /**
+     * Redirects the client to another relay (RFC 8489 section 10). The response includes the name in that relay's
+     * certificate only if the client uses TLS or DTLS and can verify the response with MESSAGE-INTEGRITY-SHA256.
+     */
+    void tryAlternate(
+            AuthenticatedRequest request,
+            RelayRefusal reason,
+            String why,
+            TransportAddress alternate,
+            @Nullable String certificateName) {
+        report(request.leg(), request.proof().user().username(), reason, why + ", sent to " + alternate);
+        error(request, ErrorCode.TRY_ALTERNATE).plainAddress(AttributeType.ALTERNATE_SERVER, alternate);
+        Transport transport = request.leg().transport();
+        boolean encrypted = transport == Transport.TLS || transport == Transport.DTLS;
+        if (certificateName != null && encrypted && request.proof().sha256()) {
+            writer.text(AttributeType.ALTERNATE_DOMAIN, certificateName);
+        }
+        send(request);
+    }
+
+    void unknownAttributes(AuthenticatedRequest request, KnownAttributes known) {
+        report(request.leg(), request.proof().user().username(), RelayRefusal.UNKNOWN_ATTRIBUTE, "");
+        error(request, ErrorCode.UNKNOWN_ATTRIBUTE).unknownAttributes(request.message(), known::isUnknown);
+        send(request);
+    }
+
+    private StunWriter error(AuthenticatedRequest request, ErrorCode code) {
+        return writer.respond(buffer(), request.message(), StunClass.ERROR).error(code);
+    }
+
+    /**
+     * Refuses with 401 or 438 and includes everything that the client needs to retry. The response does not reveal the
+     * reason.
+     */
+    void challenge(ClientLeg leg, StunMessage request, @Nullable String username, RelayRefusal reason, String detail) {
+        report(leg, username, reason, detail);
+        int fixed = TurnFraming.STUN_HEADER + 8 + 4 + TurnFraming.padded(realm.length);
+        boolean fingerprint = request.has(AttributeType.FINGERPRINT);
+        int budget = budget(leg, request) - fixed - (fingerprint ? 8 : 0);
+        boolean full = budget >= 4 + TurnNonces.FULL_LENGTH + 12;
+        int length = full
+                ? TurnNonces.FULL_LENGTH
+                : budget >= 4 + TurnNonces.SHORT_LENGTH ? TurnNonces.SHORT_LENGTH : TurnNonces.MIN_LENGTH;
+        if (!mayAnswer(leg, budget >= 4 + length)) {
+            return;
+        }
+        String cookie = full ? (anonymity ? TurnNonces.COOKIE_WITH_ANONYMITY : TurnNonces.COOKIE) : "";
+        writer.respond(buffer(), request, StunClass.ERROR)
+                .error(reason.code())
+                .value(AttributeType.REALM, realm)
+                .value(AttributeType.NONCE, nonces.create(cookie, length, leg.fiveTuple(), clock.nanos()));
+        if (full) {
+            writer.passwordAlgorithms();
+        }
+        finishUnsigned(leg, fingerprint);
+    }
+
+    /** Refuses an unauthenticated request with an error that consists of only its code. */
+    void refuseUnauthenticated(
+            ClientLeg leg, StunMessage request, @Nullable String username, RelayRefusal reason, String detail) {
+        report(leg, username, reason, detail);
+        boolean fingerprint = request.has(AttributeType.FINGERPRINT);
+        int size = TurnFraming.STUN_HEADER + 8 + (fingerprint ? 8 : 0);
+        if (mayAnswer(leg, size <= budget(leg, request))) {
+            writer.respond(buffer(), request, StunClass.ERROR).error(reason.code());
+            finishUnsigned(leg, fingerprint);
+        }
+    }
+
+    /**
+     * Answers a Binding request, which needs no credentials (RFC 8489 section 12). Classic STUN clients understand only
+     * MAPPED-ADDRESS (section 11), and they send CHANGE-REQUEST in every request, even when they want no change.
+     */
+    void binding(ClientLeg leg, StunMessage request, KnownAttributes known) {
+        counters.add(RelayCounters.Count.BINDINGS, 1);
+        if (!mayAnswer(leg, true)) {
+            return;
+        }
+        boolean noChange = request.number(AttributeType.CHANGE_REQUEST, 4, 4) == 0;
+        KnownAttributes understood = noChange ? known.and(AttributeType.CHANGE_REQUEST) : known;
+        TransportAddress client = leg.fiveTuple().client();
+        if (understood.anyUnknown(request)) {
+            writer.respond(buffer(), request, StunClass.ERROR)
+                    .error(ErrorCode.UNKNOWN_ATTRIBUTE)
+                    .unknownAttributes(request, understood::isUnknown);
+        } else if (request.cookie() == StunMessage.MAGIC_COOKIE) {
+            writer.respond(buffer(), request, StunClass.SUCCESS).xorAddress(AttributeType.XOR_MAPPED_ADDRESS, client);
+        } else {
+            writer.respond(buffer(), request, StunClass.SUCCESS).plainAddress(AttributeType.MAPPED_ADDRESS, client);
+        }
+        finishUnsigned(leg, request.has(AttributeType.FINGERPRINT));
+    }
+
+    /** Begins an indication, or a response to a request whose buffer has been released. */
+    StunWriter begin(int type, int transactionHigh, long transactionLow) {
+        return writer.begin(buffer(), type, transactionHigh, transactionLow);
+    }
+
+    /** Signs what {@link #begin} began, and sends it; with a FINGERPRINT if the request had one. */
+    void finish(ClientLeg leg, VerifiedCredential proof, boolean fingerprint) {
+        sign(proof);
+        finishUnsigned(leg, fingerprint);
+    }
+
+    /** Completes the message that {@link #begin} began, without signing it. */
+    ByteBuf end() {
+        return writer.end();
+    }
+
+    /** Counts and reports the refusal of an authenticated request whose buffer has been released. */
+    void report(ClientLeg leg, VerifiedCredential proof, RelayRefusal reason, String detail) {
+        report(leg, proof.user().username(), reason, detail);
+    }
+
+    private void finishUnsigned(ClientLeg leg, boolean fingerprint) {
+        if (fingerprint) {
+            writer.fingerprint();
+        }
+        leg.send(writer.end());
+    }
+
+    private static int budget(ClientLeg leg, StunMessage request) {
+        return leg.transport().isConnected() ? Integer.MAX_VALUE : 2 * request.length();
+    }
+
+    private boolean mayAnswer(ClientLeg leg, boolean fits) {
+        if (!fits) {
+            counters.add(DropReason.TOO_SMALL_TO_ANSWER);
+            return false;
+        }
+        if (!limit.allows(leg.fiveTuple(), clock.nanos())) {
+            counters.add(DropReason.CHALLENGE_RATE);
+            return false;
+        }
+        return true;
+    }
+
+    private void report(ClientLeg leg, @Nullable String username, RelayRefusal reason, String detail) {
+        counters.add(reason);
+        events.refused(leg.fiveTuple(), username, reason, detail);
+    }
+
+    private void sign(VerifiedCredential proof) {
+        if (proof.sha256()) {
+            writer.integritySha256(integrity, proof.key());
+        } else {
+            writer.integrity(integrity, proof.key());
+        }
+    }
+
+    private ByteBuf buffer() {
+        return allocator.buffer(256);
+    }
+}

@@ -1,0 +1,202 @@
+package org.trestle.turn.credentials;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+final class CredentialSnapshotTest {
+    private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
+    private static final Instant LONG_AGO = NOW.minus(Duration.ofDays(30));
+    private static final SharedKey SIX = new SharedKey(6, "the sixth key", LONG_AGO, null);
+    private static final SharedKey SEVEN = new SharedKey(7, "the seventh key", LONG_AGO, null);
+
+    private static CredentialSnapshot keys(SharedKey... keys) {
+        return new CredentialSnapshot(Map.of(), List.of(keys), Map.of());
+    }
+
+    private static IssuedCredentials issue(SharedKey key, Duration lifetime) {
+        return Objects.requireNonNull(keys(key).issue("alice@example.com", lifetime, NOW));
+    }
+
+    private static PasswordCandidate fitting(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
+        return book.candidates(issued.username(), when).stream()
+                .filter(candidate -> candidate.password().equals(issued.password()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static CredentialRefusal refusal(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
+        return Objects.requireNonNull(fitting(book, issued, when).refusal());
+    }
+
+    @Test
+    void thePasswordIsTheOneOfOtherServersWithARestInterface() {
+        // printf 1433895918:alice | openssl dgst -sha1 -hmac north -binary | base64
+        assertEquals("RqMvcGPYTJMGThVLSi4amT4zFtI=", TimeLimitedUsername.password("north", "1433895918:alice"));
+    }
+
+    @Test
+    void aStaticUserHasOnePassword() {
+        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("bench", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("bench", NOW));
+        assertEquals(
+                CredentialRefusalCause.WRONG_PASSWORD,
+                book.mismatch("bench", NOW).cause());
+        assertTrue(book.candidates("other", NOW).isEmpty());
+        assertEquals(
+                CredentialRefusalCause.UNKNOWN_USER, book.mismatch("other", NOW).cause());
+    }
+
+    @Test
+    void aUserIsFoundByTheFormOfTheNameThatClientsSend() {
+        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("Jose\u0301\u00a0A", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("Jos\u00e9 A", NOW));
+    }
+
+    @Test
+    void aNameThatLooksTimeLimitedCanBeAStaticUser() {
+        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("1:x", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("1:x", NOW));
+    }
+
+    @Test
+    void credentialsOfBothValidKeysAreAccepted() {
+        CredentialSnapshot book = keys(SIX, SEVEN);
+        IssuedCredentials old = issue(SIX, Duration.ofHours(1));
+        assertNull(fitting(book, old, NOW).refusal());
+        IssuedCredentials fresh = Objects.requireNonNull(book.issue("bob@example.com", Duration.ofHours(1), NOW));
+        assertEquals(7, fresh.epoch());
+        assertEquals("1800003600:bob@example.com", fresh.username());
+        assertNull(fitting(book, fresh, NOW).refusal());
+    }
+
+    @Test
+    void aRetiredKeyIsNamed() {
+        CredentialSnapshot book = keys(SIX.retired(NOW), SEVEN);
+        CredentialRefusal refusal = refusal(book, issue(SIX, Duration.ofHours(1)), NOW);
+        assertEquals(CredentialRefusalCause.OLD_KEY, refusal.cause());
+        assertTrue((refusal.message()).contains("epoch 6 of 7"));
+        assertFalse((refusal.message()).contains("sixth"));
+    }
+
+    @Test
+    void expiredLongAgo() {
+        IssuedCredentials issued = issue(SEVEN, Duration.ofHours(1));
+        CredentialRefusal refusal = refusal(keys(SEVEN), issued, NOW.plus(Duration.ofHours(4)));
+        assertEquals(CredentialRefusalCause.EXPIRED, refusal.cause());
+        assertTrue((refusal.message()).contains("expired 3 h ago"));
+    }
+
+    @Test
+    void validUntilTheLastSecond() {
+        IssuedCredentials issued = issue(SEVEN, Duration.ofHours(1));
+        assertNull(fitting(keys(SEVEN), issued, issued.expires()).refusal());
+        assertEquals(
+                CredentialRefusalCause.EXPIRED,
+                refusal(keys(SEVEN), issued, issued.expires().plusSeconds(600)).cause());
+    }
+
+    @Test
+    void recentExpiryIsReportedAsClockSkew() {
+        IssuedCredentials issued = issue(SEVEN, Duration.ZERO);
+        CredentialRefusal refusal = refusal(keys(SEVEN), issued, NOW.plusSeconds(94));
+        assertEquals(CredentialRefusalCause.CLOCK_OFF, refusal.cause());
+        assertTrue((refusal.message()).contains("off by 94 s"));
+    }
+
+    private static CredentialSnapshot revoked(long generation, int upToEpoch, SharedKey... keys) {
+        return new CredentialSnapshot(
+                Map.of(), List.of(keys), Map.of("alice@example.com", new Revocation(generation, upToEpoch)));
+    }
+
+    /** Creates credentials as an external program would that has the key and knows the formula. */
+    private static IssuedCredentials external(SharedKey key, String username) {
+        return new IssuedCredentials(username, TimeLimitedUsername.password(key.secret(), username), NOW, key.epoch());
+    }
+
+    @Test
+    void aRevokedUserNeedsNewCredentialsAndGetsThemInTheSameSecond() {
+        Duration lifetime = Duration.ofHours(1);
+        CredentialSnapshot book = revoked(3, 7, SEVEN);
+        IssuedCredentials before = issue(SEVEN, lifetime);
+        assertEquals(CredentialRefusalCause.REVOKED, refusal(book, before, NOW).cause());
+        IssuedCredentials after = Objects.requireNonNull(book.issue("alice@example.com", lifetime, NOW));
+        assertEquals("1800003600;3:alice@example.com", after.username());
+        assertNull(fitting(book, after, NOW).refusal());
+        CredentialSnapshot again = revoked(8, 7, SEVEN);
+        assertEquals(CredentialRefusalCause.REVOKED, refusal(again, after, NOW).cause());
+    }
+
+    @Test
+    void revocationAppliesRegardlessOfExpiry() {
+        CredentialSnapshot book = revoked(3, 7, SIX, SEVEN);
+        IssuedCredentials tenYears = external(SIX, "2115360000:alice@example.com");
+        assertEquals(
+                CredentialRefusalCause.REVOKED,
+                refusal(book, tenYears, NOW.plus(Duration.ofDays(3000))).cause());
+        assertNull(fitting(book, external(SEVEN, "2115360000:bob@example.com"), NOW)
+                .refusal());
+    }
+
+    @Test
+    void externalIssuerNeedsTheGenerationOrANewerKeyAfterRevocation() {
+        SharedKey eight = new SharedKey(8, "the eighth key", NOW, null);
+        CredentialSnapshot book = revoked(3, 7, SEVEN, eight);
+        assertNull(fitting(book, external(SEVEN, "1800003600;3:alice@example.com"), NOW)
+                .refusal());
+        assertNull(fitting(book, external(eight, "1800003600:alice@example.com"), NOW)
+                .refusal());
+        assertEquals(
+                CredentialRefusalCause.REVOKED,
+                refusal(book, external(SEVEN, "1800003600:alice@example.com"), NOW)
+                        .cause());
+    }
+
+    @Test
+    void aSemicolonInANameIsPartOfTheName() {
+        TimeLimitedUsername name = Objects.requireNonNull(TimeLimitedUsername.parse("1800003600:alice;9"));
+        assertEquals("alice;9", name.name());
+        assertEquals(0, name.generation());
+        for (String none : List.of("1800003600;:alice", "1800003600;x:alice", "1800003600;3", ";3:alice")) {
+            assertNull(TimeLimitedUsername.parse(none), none);
+        }
+    }
+
+    @Test
+    void wrongPasswordForATimeLimitedUsername() {
+        CredentialRefusal refusal = keys(SIX.retired(NOW), SEVEN).mismatch("1800003600:alice", NOW);
+        assertEquals(CredentialRefusalCause.WRONG_PASSWORD, refusal.cause());
+        assertTrue((refusal.message()).contains("epochs 7, 6 retired"));
+        assertTrue((keys().mismatch("1800003600:alice", NOW).message()).contains("no shared key"));
+    }
+
+    @Test
+    void onlyDigitsBeforeTheColonMakeATimeLimitedName() {
+        assertNull(TimeLimitedUsername.parse("alice:1800003600"));
+        assertNull(TimeLimitedUsername.parse(":alice"));
+        assertNull(TimeLimitedUsername.parse("9999999999999:alice"));
+        assertNull(TimeLimitedUsername.parse("-1:alice"));
+        assertEquals(
+                new TimeLimitedUsername(Instant.ofEpochSecond(1800003600), 0, ""),
+                TimeLimitedUsername.parse("1800003600"));
+    }
+
+    @Test
+    void nothingPrintsSecrets() {
+        CredentialSnapshot book =
+                new CredentialSnapshot(Map.of("bench", new StaticUser("bench", "hidden")), List.of(SEVEN), Map.of());
+        IssuedCredentials issued = issue(SEVEN, Duration.ofHours(1));
+        String shown = book + " " + book.users() + " " + issued + book.candidates("bench", NOW);
+        assertFalse(shown.contains("hidden"));
+        assertFalse(shown.contains("seventh"));
+        assertFalse(shown.contains(issued.password()));
+    }
+}

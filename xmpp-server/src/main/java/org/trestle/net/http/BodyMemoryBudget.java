@@ -1,0 +1,38 @@
+package org.trestle.net.http;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Counts the memory of request bodies, and limits that of operators. The bodies of other clients are charged to the budget for
+ * input buffers instead, so those clients cannot use up this allowance. Thread-safe.
+ */
+final class BodyMemoryBudget {
+    /** This much of each body is not counted, and is read without checking credentials first. */
+    static final int FREE_BYTES = 8192;
+
+    private final long limit;
+    private final AtomicLong total = new AtomicLong();
+    private final AtomicLong ofOperators = new AtomicLong();
+
+    BodyMemoryBudget(long limit) {
+        this.limit = limit;
+    }
+
+    boolean acquire(long bytes, boolean operator) {
+        if (operator && ofOperators.addAndGet(bytes) > limit) {
+            ofOperators.addAndGet(-bytes);
+            return false;
+        }
+        total.addAndGet(bytes);
+        return true;
+    }
+
+    void release(long bytes, long bytesOfOperator) {
+        total.addAndGet(-bytes);
+        ofOperators.addAndGet(-bytesOfOperator);
+    }
+
+    long usedBytes() {
+        return total.get();
+    }
+}

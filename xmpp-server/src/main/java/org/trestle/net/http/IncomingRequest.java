@@ -1,0 +1,280 @@
+package org.trestle.net.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.NetUtil;
+import java.io.ByteArrayOutputStream;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A request that is being received: its validated head, and the part of its body that has arrived. */
+final class IncomingRequest {
+    /**
+     * A host name or address with an optional port. The value is copied into links and headers, so nothing else is
+     * allowed.
+     */
+    private static final Pattern HOST = Pattern.compile("([\\w.-]{1,253}|\\[[0-9a-fA-F:.]{2,45}])(:\\d{1,5})?");
+
+    private static final Pattern DOT_SEGMENT = Pattern.compile("(^|/)\\.{1,2}(/|$)");
+
+    /** The approximate size of the objects that hold one header field. */
+    static final int FIELD_OVERHEAD_BYTES = 96;
+
+    private final io.netty.handler.codec.http.HttpRequest head;
+    private final HttpRoute route;
+    private final @Nullable HttpAnswer refusal;
+    private final HttpRequest validated;
+    private final long headBytes;
+    private ByteArrayOutputStream content = new ByteArrayOutputStream(0);
+    private boolean authorizationAsked;
+    private boolean operator;
+    private long operatorBytes;
+    private long chargedBytes;
+
+    private IncomingRequest(
+            io.netty.handler.codec.http.HttpRequest head,
+            HttpRoute route,
+            HttpRequest validated,
+            @Nullable HttpAnswer refusal) {
+        this.head = head;
+        this.route = route;
+        this.validated = validated;
+        this.refusal = refusal;
+        long bytes = 2L * head.uri().length();
+        for (Iterator<Map.Entry<CharSequence, CharSequence>> all =
+                        head.headers().iteratorCharSequence();
+                all.hasNext(); ) {
+            Map.Entry<CharSequence, CharSequence> field = all.next();
+            bytes += FIELD_OVERHEAD_BYTES
+                    + field.getKey().length()
+                    + field.getValue().length();
+        }
+        for (List<String> values : validated.query().values()) {
+            bytes += 2L * FIELD_OVERHEAD_BYTES * values.size();
+        }
+        this.headBytes = bytes;
+    }
+
+    static IncomingRequest of(
+            io.netty.handler.codec.http.HttpRequest head, HttpPeer visitor, Function<String, HttpRoute> routes) {
+        String host = host(head);
+        String path = "/";
+        Map<String, List<String>> query = Map.of();
+        String bad = null;
+        if (host == null) {
+            bad = "a request must have exactly one valid Host header";
+        }
+        try {
+            QueryStringDecoder target = new QueryStringDecoder(head.uri());
+            path = target.path();
+            query = target.parameters();
+        } catch (IllegalArgumentException unreadable) {
+            bad = "the URL is malformed: a percent sign is not followed by two hexadecimal digits";
+        }
+        if (!path.startsWith("/")
+                || DOT_SEGMENT.matcher(path).find()
+                || path.chars().anyMatch(c -> c < ' ' || c == '\\' || c == 0x7f)) {
+            bad = "the URL does not have a normalized absolute path";
+        }
+        Forwarded from = Forwarded.of(head.headers(), visitor);
+        HttpRoute route = routes.apply(path);
+        HttpAnswer wrong = bad == null ? null : route.refusal(HttpResponseStatus.BAD_REQUEST, bad);
+        if (wrong == null && !from.mayServe() && !route.isPlain()) {
+            wrong = HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
+                    .with(HttpHeaderNames.LOCATION, "https://" + host + asAscii(head.uri()));
+        }
+        if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
+            wrong = tooLarge(route);
+        }
+        HttpRequest validated = new HttpRequest(
+                head.method().name(),
+                path,
+                query,
+                head.headers(),
+                new byte[0],
+                from.client(),
+                from.secure(),
+                host == null ? "" : host,
+                new CompletableFuture<>());
+        return new IncomingRequest(head, route, validated, wrong);
+    }
+
+    private static @Nullable String host(io.netty.handler.codec.http.HttpRequest head) {
+        List<String> hosts = head.headers().getAll(HttpHeaderNames.HOST);
+        if (hosts.isEmpty() && head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
+            return "localhost";
+        }
+        return hosts.size() == 1 && isHost(hosts.get(0)) ? hosts.get(0) : null;
+    }
+
+    private static boolean isHost(String text) {
+        Matcher host = HOST.matcher(text);
+        return host.matches() && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
+    }
+
+    /** Returns the request target if it is safe to copy into a header, and "/" otherwise. */
+    private static String asAscii(String target) {
+        return target.startsWith("/") && target.chars().allMatch(c -> c > ' ' && c < 0x7f) ? target : "/";
+    }
+
+    /** Returns the error response for a request to {@code route} that could not be decoded. */
+    static HttpAnswer unreadable(Throwable why, HttpRoute route) {
+        if (why instanceof TooLongHttpLineException) {
+            return route.refusal(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the URL is too long");
+        }
+        if (why instanceof TooLongHttpHeaderException || why instanceof TooLongFrameException) {
+            return route.refusal(
+                    HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "the request headers are too large");
+        }
+        return route.refusal(HttpResponseStatus.BAD_REQUEST, "this is not a valid HTTP/1.1 request");
+    }
+
+    /** Returns the error response if the request is refused, or null if it is accepted. */
+    @Nullable
+    HttpAnswer refusal() {
+        return refusal;
+    }
+
+    private static HttpAnswer tooLarge(HttpRoute route) {
+        return route.refusal(
+                HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,
+                route.maxBodyBytes() == 0
+                        ? "a request for this URL must not have a body"
+                        : "the request body exceeds the limit of " + route.maxUnauthenticatedBytes() + " bytes"
+                                + (route.maxUnauthenticatedBytes() < route.maxBodyBytes() ? " before a login" : ""));
+    }
+
+    /** Whether the client waits for 100 Continue before it sends the body (RFC 9110 10.1.1). */
+    boolean expectsContinue() {
+        return HttpUtil.is100ContinueExpected(head);
+    }
+
+    /** Appends a part of the body. Returns the error response if a limit is exceeded, and null otherwise. */
+    @Nullable
+    HttpAnswer add(ByteBuf more, BodyMemoryBudget budget) {
+        int length = more.readableBytes();
+        if (content.size() + length > route.maxBodyBytes()) {
+            return tooLarge(route);
+        }
+        long needed = Math.max(0, content.size() + length - BodyMemoryBudget.FREE_BYTES) - chargedBytes;
+        if (needed > 0 && !budget.acquire(needed, operator)) {
+            return route.refusal(
+                    HttpResponseStatus.SERVICE_UNAVAILABLE,
+                    "this node has no memory for so much content now; try again in a moment");
+        }
+        chargedBytes += Math.max(0, needed);
+        operatorBytes += operator ? Math.max(0, needed) : 0;
+        byte[] bytes = new byte[length];
+        more.getBytes(more.readerIndex(), bytes);
+        boolean wasSmall = content.size() <= route.maxUnauthenticatedBytes();
+        content.writeBytes(bytes);
+        return wasSmall && content.size() > route.maxUnauthenticatedBytes() && !isAuthenticated()
+                ? tooLarge(route)
+                : null;
+    }
+
+    /** Whether the route recognizes an authenticated client from the body. */
+    boolean isAuthenticated() {
+        return content.size() > 0 && route.isAuthenticated(content.toByteArray());
+    }
+
+    /** Releases the memory that was charged for the body. Idempotent. */
+    void release(BodyMemoryBudget budget) {
+        budget.release(chargedBytes, operatorBytes);
+        operatorBytes = 0;
+        chargedBytes = 0;
+    }
+
+    /** Returns true once, when the body has become too large to be read without {@link HttpRoute#authorizeBody}. */
+    boolean needsAuthorization() {
+        if (authorizationAsked || content.size() <= BodyMemoryBudget.FREE_BYTES) {
+            return false;
+        }
+        authorizationAsked = true;
+        return true;
+    }
+
+    /** Records that an operator sent this request. */
+    void ofOperator() {
+        operator = true;
+    }
+
+    /** Returns the memory to charge to the budget for input buffers. The body's array doubles as it grows. */
+    long bytes() {
+        return headBytes + (operator ? 0 : 2L * content.size());
+    }
+
+    /** Returns the complete request and gives up the body, which a held BOSH request would otherwise keep for a minute. */
+    HttpRequest takeRequest(Runnable reserve) {
+        byte[] body = content.toByteArray();
+        content = new ByteArrayOutputStream(0);
+        return request(body, reserve);
+    }
+
+    HttpRequest withoutBody(Runnable reserve) {
+        return request(new byte[0], reserve);
+    }
+
+    private HttpRequest request(byte[] body, Runnable reserve) {
+        return new HttpRequest(
+                validated.method(),
+                validated.path(),
+                validated.query(),
+                validated.headers(),
+                body,
+                validated.client(),
+                validated.secure(),
+                validated.host(),
+                validated.disconnected(),
+                reserve);
+    }
+
+    /** Signals that the client has disconnected and will not receive the response. */
+    void abandon() {
+        validated.disconnected().complete(null);
+    }
+
+    HttpRoute route() {
+        return route;
+    }
+
+    io.netty.handler.codec.http.HttpRequest head() {
+        return head;
+    }
+
+    HttpMethod method() {
+        return head.method();
+    }
+
+    HttpVersion version() {
+        return head.protocolVersion();
+    }
+
+    boolean keepsAlive() {
+        return HttpUtil.isKeepAlive(head);
+    }
+
+    /** Returns the route's WebSocket support if the client requests an upgrade, and null otherwise. */
+    HttpRoute.@Nullable WebSocket webSocket() {
+        return head.headers().contains(HttpHeaderNames.UPGRADE) ? route.webSocket() : null;
+    }
+
+    /** Describes the request for the log. The query is omitted because it may contain secrets. */
+    String describe() {
+        return method() + " " + validated.path();
+    }
+}

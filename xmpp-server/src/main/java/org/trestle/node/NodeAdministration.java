@@ -1,0 +1,243 @@
+package org.trestle.node;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.SshAccess;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.acme.HttpChallengeRoute;
+import org.trestle.node.alarms.notify.AlarmNotifier;
+import org.trestle.node.backup.BackupCommands;
+import org.trestle.node.backup.BackupCreator;
+import org.trestle.node.backup.NodeFiles;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.doctor.HostResources;
+import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.ssh.SshCommands;
+import org.trestle.node.ssh.SshPortState;
+import org.trestle.node.ssh.SshService;
+import org.trestle.node.support.KnownSecrets;
+import org.trestle.node.support.NodeInfoCollector;
+import org.trestle.node.support.SupportCommands;
+import org.trestle.node.syslog.SyslogCommands;
+import org.trestle.node.turn.ClusterRefusalQuery;
+import org.trestle.node.web.WebCapability;
+import org.trestle.node.web.WebService;
+import org.trestle.node.web.join.CallLocator;
+import org.trestle.node.web.join.FailoverHosts;
+import org.trestle.node.web.join.JoinRoute;
+import org.trestle.node.web.login.AdminAccounts;
+import org.trestle.node.web.login.AdminAuthenticator;
+import org.trestle.node.web.v1.ApiV1Route;
+import org.trestle.xmpp.session.DrainingNodes;
+
+/** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
+final class NodeAdministration {
+    /** The capabilities in start order. */
+    final List<Capability> capabilities;
+
+    final CommandDispatcher commands;
+
+    private final NodeOptions options;
+    private final NodeConfig config;
+    private final NodeRuntime runtime;
+    private final ClusterNode cluster;
+    private final Timers timers;
+    private final SharedSettings settings;
+    private final NodeAuthentication access;
+    private final NodeServices services;
+    private final NodeMonitoring monitoring;
+
+    NodeAdministration(
+            NodeOptions options,
+            NodeRuntime runtime,
+            NodeAuthentication access,
+            NodeServices services,
+            NodeMonitoring monitoring)
+            throws ConsoleException {
+        this.options = options;
+        this.config = options.node();
+        this.runtime = runtime;
+        this.cluster = runtime.cluster;
+        this.timers = runtime.timers;
+        this.settings = runtime.settings;
+        this.access = access;
+        this.services = services;
+        this.monitoring = monitoring;
+        SshAccess sshAccess = new SshAccess(cluster.tables());
+        SshPortState sshEndpoint = new SshPortState(options.ssh(), config.data());
+        capabilities = new ArrayList<>(withCommands(sshAccess, sshEndpoint));
+        commands = Capabilities.commands(capabilities);
+        WebService web = web();
+        // These serve the commands of the other capabilities, so they start last.
+        capabilities.add(new WebCapability(web));
+        capabilities.add(new SharedPortService(new SharedPortService.Dependencies(
+                options,
+                runtime.loops,
+                services.service,
+                services.turn,
+                web.server(),
+                services.xmppSettings,
+                services.keys,
+                services.challenges,
+                services.gate,
+                runtime.metrics)));
+        capabilities.add(new SshService(
+                new SshService.Parts(
+                        config,
+                        cluster,
+                        sshEndpoint,
+                        access.mechanisms,
+                        access.operators,
+                        sshAccess,
+                        services.journal,
+                        commands,
+                        runtime.files,
+                        new CompletionValues(cluster, access.operators, access.callBridges, settings, runtime.files)),
+                runtime.metrics));
+    }
+
+    private List<Capability> withCommands(SshAccess sshAccess, SshPortState sshEndpoint) {
+        return Capabilities.of(new Capabilities.Dependencies(
+                cluster,
+                cluster,
+                settings,
+                access.accounts,
+                access.operators,
+                access.callBridges,
+                runtime.random,
+                new PkiFileResolver(runtime.files, services.changes::current),
+                CertificateValidator.of(config),
+                services.xmpp,
+                services.sessions,
+                monitoring.watch,
+                monitoring.timeline,
+                services.turn,
+                new ClusterRefusalQuery(services.turn.journal(), cluster),
+                monitoring.allAlarms,
+                new AlarmNotifier(
+                        options.alarms(), config.node().name(), cluster, monitoring.alarms, timers, runtime.metrics),
+                monitoring.diagnosis.dns(),
+                monitoring.diagnosis.probe(),
+                monitoring.diagnosis.portProbe(),
+                new SshCommands.Parts(cluster, access.operators, sshAccess, sshEndpoint),
+                backup(),
+                new NodeDrain(new NodeDrain.Dependencies(
+                        cluster,
+                        services.xmpp,
+                        services.turn,
+                        config.listen().component(),
+                        config.listen().shared(),
+                        timers)),
+                support(),
+                new SyslogCommands(monitoring.syslog, services.changes),
+                monitoring.diagnosis.hostChecks()));
+    }
+
+    private BackupCommands.Parts backup() {
+        NodeFiles ownFiles = new NodeFiles(config, options.turn().tls(), runtime.files);
+        BackupCreator snapshots = new BackupCreator(
+                cluster,
+                new ClusterQuery(cluster),
+                ownFiles,
+                services.changes::current,
+                services.queryExecutor,
+                timers::now);
+        return new BackupCommands.Parts(
+                cluster,
+                cluster,
+                snapshots,
+                ownFiles,
+                services.xmpp,
+                services.turn,
+                services.changes,
+                account -> access.accounts.status(account).expiry() != null);
+    }
+
+    private SupportCommands.Parts support() {
+        return new SupportCommands.Parts(
+                new ClusterQuery(cluster),
+                monitoring.watch,
+                new NodeInfoCollector(new NodeInfoCollector.Parts(
+                        options.given(),
+                        services.changes::current,
+                        () -> Map.of(
+                                "XMPP and HTTPS",
+                                services.keys.own(),
+                                "TURN",
+                                services.turn.identity().now()),
+                        () -> HostResources.now(config.data()),
+                        timers::now)),
+                new KnownSecrets(
+                        access.callBridges,
+                        services.turnTables,
+                        services.externalRelays,
+                        options.turn(),
+                        options.alarms().webhook()),
+                access.callBridges,
+                services.queryExecutor,
+                timers::now);
+    }
+
+    private WebService web() throws ConsoleException {
+        AdminAuthenticator administrators = new AdminAuthenticator(new AdminAuthenticator.Parts(
+                cluster.tables(),
+                cluster::serving,
+                access.mechanisms,
+                new AdminAccounts(access.accounts, access.operators, access.passwords),
+                this::primaryDomain,
+                services.journal,
+                timers::now));
+        FailoverHosts otherNodes = new FailoverHosts(services.relays::otherNodes);
+        DrainingNodes draining = new DrainingNodes(cluster.tables());
+        return new WebService(new WebService.Parts(
+                config,
+                options.web(),
+                runtime.loops,
+                services.xmppSettings.buffers(),
+                services.keys.keys(),
+                runtime.metrics,
+                cluster::serving,
+                () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
+                () -> cluster.status().clustered(),
+                services.service,
+                options.xmpp().limits(),
+                administrators,
+                commands.commands(),
+                new ApiV1Route.Parts(
+                        cluster,
+                        settings,
+                        access.callBridges,
+                        services.externalRelays,
+                        monitoring.allAlarms,
+                        timers::now),
+                services.relays,
+                new JoinRoute(
+                        new CallLocator(
+                                cluster.rpc(),
+                                cluster::status,
+                                new CallLocator.LocalBridges(services.service::callBridges, services.service::sendIq)),
+                        access.accounts,
+                        otherNodes,
+                        timers::now,
+                        timers::nanos),
+                otherNodes,
+                new HttpChallengeRoute(services.challenges),
+                runtime.pages,
+                services.gate));
+    }
+
+    private @Nullable String primaryDomain() {
+        String domain = settings.domain();
+        return domain == null ? config.domain() : domain;
+    }
+}

@@ -1,0 +1,96 @@
+package org.trestle.node;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.PasswordStore;
+import org.trestle.auth.accounts.ServedDomains;
+import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.auth.sasl.AccountMechanisms;
+import org.trestle.auth.sasl.SaslMechanisms;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.xmpp.LoginMechanisms;
+import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
+import org.trestle.xmpp.server.DeletedNameCleanup;
+
+/** Builds a node's account stores and authentication mechanisms. */
+final class NodeAuthentication {
+    private static final int MAX_CLEANUP_TASKS = 1024;
+
+    final ClusterKey clusterKey;
+    final TableAccounts accounts;
+    final Operators operators;
+    final PasswordStore passwords;
+    final TableCallBridges callBridges;
+    final List<X509Certificate> authorities;
+    final SaslMechanisms mechanisms;
+
+    NodeAuthentication(NodeOptions options, NodeRuntime runtime, ShutdownStack started)
+            throws IOException, PkiException {
+        NodeConfig config = options.node();
+        ClusterNode cluster = runtime.cluster;
+        Timers timers = runtime.timers;
+        SharedSettings settings = runtime.settings;
+        KeyDerivation derivation = KeyDerivation.standard(runtime.random);
+        started.add("key derivation", derivation);
+        clusterKey = new ClusterKey(cluster.tables(), runtime.random);
+        ExecutorService cleaner = cleanupThread();
+        started.add("cleanup thread", cleaner::shutdownNow);
+        DeletedNameCleanup cleanup = new DeletedNameCleanup(cluster, timers, cleaner, runtime.metrics);
+        started.add("cleanup of deleted accounts", cleanup);
+        accounts = new TableAccounts(
+                cluster.tables(),
+                derivation,
+                timers::now,
+                ServedDomains.only(() -> served(settings, config)),
+                cleanup.names());
+        operators = new Operators(cluster.tables(), derivation);
+        passwords = new PasswordStore(accounts, operators);
+        callBridges = new TableCallBridges(cluster.tables(), runtime.random, cleanup.names());
+        authorities = LoginMechanisms.authorities(options.xmpp().clients());
+        mechanisms = new TokenMechanisms(
+                cluster.tables(),
+                LoginMechanisms.mechanisms(
+                        options.xmpp().clients(),
+                        authorities,
+                        new AccountMechanisms.Keys(passwords, derivation, clusterKey),
+                        settings::anonymous,
+                        runtime.metrics),
+                timers::now,
+                timers::nanos);
+    }
+
+    /** The thread exists only while it has work. */
+    private static ExecutorService cleanupThread() {
+        return new ThreadPoolExecutor(
+                0,
+                1,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_CLEANUP_TASKS),
+                new DefaultThreadFactory("trestle-account-cleanup", true));
+    }
+
+    /**
+     * Returns the served domains. The configured domain counts from startup, although it is committed only once there
+     * is a leader.
+     */
+    private static List<String> served(SharedSettings settings, NodeConfig config) {
+        List<String> names = settings.domainNames();
+        String configured = config.domain();
+        return names.isEmpty() && configured != null ? List.of(configured) : names;
+    }
+}

@@ -1,0 +1,98 @@
+package org.trestle.node;
+
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.dns.ClusterTopologySource;
+import org.trestle.node.dns.DnsCheck;
+import org.trestle.node.dns.DnsCommands;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.doctor.ClockCheck;
+import org.trestle.node.doctor.HostChecks;
+import org.trestle.node.doctor.HostResources;
+import org.trestle.node.monitoring.ActivityMonitor;
+import org.trestle.node.probe.BridgeProbe;
+import org.trestle.node.probe.PortProbe;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.turn.ClusterRelays;
+
+/**
+ * Builds the on-demand diagnostics (DNS, call bridge and port probes, host checks) and owns their thread pool. Other
+ * nodes can request them too.
+ */
+final class NodeDiagnostics implements AutoCloseable {
+    private static final int THREADS = 4;
+    private static final int MAX_QUEUED_TASKS = 64;
+
+    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
+            THREADS, THREADS, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_TASKS), task -> {
+                Thread thread = new Thread(task, "diagnosis");
+                thread.setDaemon(true);
+                return thread;
+            });
+    private final DnsCommands.Dependencies dns;
+    private final BridgeProbe probe;
+    private final PortProbe portProbe;
+    private final HostChecks hostChecks;
+
+    NodeDiagnostics(
+            Cluster cluster,
+            SharedSettings settings,
+            NodeConfig config,
+            ActivityMonitor watch,
+            ClusterRelays relays,
+            NodeStateManager changes,
+            DnsResolver resolver,
+            CallBridges callBridges,
+            LoginJournal journal,
+            ResolvedRefusalTracker resolvedRefusals,
+            BooleanSupplier serving,
+            ClockCheck clocks) {
+        threads.allowCoreThreadTimeOut(true);
+        ClusterQuery clusterQuery = new ClusterQuery(cluster);
+        ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, config.listen(), relays::all);
+        DnsCheck check = new DnsCheck(sites, resolver, clusterQuery, threads);
+        this.dns = new DnsCommands.Dependencies(changes, resolver, sites, check, watch::bridgesConnected);
+        this.probe = new BridgeProbe(new BridgeProbe.Parts(
+                cluster, settings, callBridges, journal, resolvedRefusals, resolver, clusterQuery, threads));
+        this.portProbe = new PortProbe(new PortProbe.Parts(
+                cluster,
+                clusterQuery,
+                resolver,
+                config.listen().component(),
+                config.listen().shared(),
+                serving,
+                watch::bridgesConnected,
+                threads));
+        this.hostChecks = new HostChecks(() -> HostResources.now(config.data()), clocks);
+    }
+
+    DnsCommands.Dependencies dns() {
+        return dns;
+    }
+
+    BridgeProbe probe() {
+        return probe;
+    }
+
+    PortProbe portProbe() {
+        return portProbe;
+    }
+
+    HostChecks hostChecks() {
+        return hostChecks;
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

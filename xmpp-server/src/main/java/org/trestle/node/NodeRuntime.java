@@ -1,0 +1,110 @@
+package org.trestle.node;
+
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.raft.AtomixEngine;
+import org.trestle.cluster.time.SystemTimers;
+import org.trestle.cluster.time.Timers;
+import org.trestle.net.Transports;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.logs.Logs;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.ports.PortCheck;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.web.pages.PageFiles;
+import org.trestle.turn.net.TurnTls;
+
+/**
+ * The runtime that all other parts of a node depend on: the data directory, the event loops and the cluster membership.
+ */
+final class NodeRuntime {
+    /** This is long enough for an overloaded host, where exiting and restarting would only add load. */
+    private static final Duration CLUSTER_TIMEOUT = Duration.ofMinutes(5);
+
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+    final SecureRandom random = new SecureRandom();
+    final NodeState state;
+    final PkiDirectory files;
+    final EventLoopGroup loops;
+    final Timers timers;
+    final PrometheusMeterRegistry metrics;
+    final PageFiles pages;
+    final ClusterNode cluster;
+    final SharedSettings settings;
+
+    NodeRuntime(NodeOptions options, ShutdownStack started)
+            throws StartException, IOException, PkiException, ConsoleException {
+        NodeConfig config = options.node();
+        DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
+        started.add("data directory", directory);
+        NativeLibraryDirectory.choose(config.data());
+        state = NodeState.read(config.data());
+        files = PkiDirectory.in(config.data());
+        files.keepOnly(state.folders());
+        PortCheck.check(Capabilities.ports(config, state));
+
+        loops = loops();
+        started.add("event loops", () -> shutDown(loops));
+        EventLoop loop = loops.next();
+        metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        metrics.config().meterFilter(new MetricDescriptions());
+        started.add("metrics", metrics::close);
+        Logs.meter(metrics);
+        started.add("uncaught exceptions", new UncaughtExceptions(new TaskMonitor("threads", metrics)));
+        // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
+        timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
+
+        CompletionStage<ClusterNode> opening =
+                ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);
+        // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
+        // the work that does not need the cluster.
+        pages = new PageFiles();
+        TurnTls.load();
+        Capabilities.described(); // preloads and links the classes of all commands
+        cluster = await(opening);
+        started.add("cluster", () -> await(cluster.close()));
+        settings = new SharedSettings(cluster.tables());
+    }
+
+    /**
+     * Creates one event loop per processor, and at least two. More loops would only wake each other for stanzas that
+     * could have been written together.
+     */
+    private static EventLoopGroup loops() {
+        return Transports.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
+    }
+
+    private static void shutDown(EventLoopGroup loops) throws InterruptedException {
+        loops.shutdownGracefully(0, STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS).await(STOP_TIMEOUT.toMillis());
+    }
+
+    private static <T> T await(CompletionStage<T> stage) throws StartException {
+        try {
+            return stage.toCompletableFuture().get(CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            Throwable cause = failed.getCause() == null ? failed : failed.getCause();
+            throw new StartException(cause.getMessage() == null ? cause.toString() : cause.getMessage(), cause);
+        } catch (TimeoutException late) {
+            throw new StartException(
+                    "the cluster module did not start or stop within " + CLUSTER_TIMEOUT.toSeconds() + " s", late);
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            throw new StartException("interrupted during startup", stopping);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package org.trestle.node.acme;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+
+/** Answers HTTP-01 challenges (RFC 8555 8.3), which arrive over plain HTTP. */
+public final class HttpChallengeRoute implements HttpRoute {
+    private static final String PATH = "/.well-known/acme-challenge/";
+
+    private final AcmeChallengeStore challenges;
+
+    public HttpChallengeRoute(AcmeChallengeStore challenges) {
+        this.challenges = challenges;
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.startsWith(PATH);
+    }
+
+    @Override
+    public boolean isPlain() {
+        return true;
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        String authorization = challenges.authorization(request.path().substring(PATH.length()));
+        return HttpRoute.now(
+                authorization == null
+                        ? HttpAnswer.refusal(
+                                HttpResponseStatus.NOT_FOUND, "there is no pending challenge with this token")
+                        : HttpAnswer.of(HttpResponseStatus.OK, "application/octet-stream", authorization));
+    }
+}

@@ -1,0 +1,166 @@
+package org.trestle.node.backup;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesImage;
+import org.trestle.node.console.Await;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
+
+/**
+ * Finds the writes that make the tables equal to a backup. Both are read once, in the same order. Only the rooms, the
+ * guests and the accounts to remove are held in memory.
+ */
+final class BackupDiff {
+    private final TablesImage now;
+    private final boolean running;
+    private final Predicate<String> guests;
+    private final WriteSink sink;
+
+    /** The accounts that are absent from the backup and are deleted. */
+    private final Set<String> deletedAccounts = new HashSet<>();
+
+    /** The guest accounts that are absent from the backup but are kept. */
+    private final Set<String> keptAccounts = new HashSet<>();
+
+    private final RoomBackup rooms = new RoomBackup();
+    private List<Change.Op> occupiedRooms = List.of();
+    private boolean tracksDeletions;
+
+    /** Receives each write. */
+    @FunctionalInterface
+    interface WriteSink {
+        void accept(Change.Op op) throws ConsoleException, IOException;
+    }
+
+    /**
+     * @param running whether the cluster is serving clients, in which case offline messages and guest accounts are kept
+     * @param guests whether an account is a guest account, which expires automatically
+     */
+    BackupDiff(TablesImage now, boolean running, Predicate<String> guests, WriteSink sink) {
+        this.now = now;
+        this.running = running;
+        this.guests = guests;
+        this.sink = sink;
+    }
+
+    void find(BackupReader backup) throws ConsoleException, IOException {
+        Set<String> left = new TreeSet<>(now.names());
+        left.removeIf(table -> !BackupTables.isSaved(table) || RoomBackup.isRoomTable(table));
+        while (!backup.table().isEmpty()) {
+            left.remove(backup.table());
+            tracksDeletions |= backup.table().equals(DeletedNames.MIGRATIONS);
+            if (!BackupTables.isSaved(backup.table())) {
+                // Backups of earlier releases contain live state, such as the occupants of rooms.
+                readTable(backup, row -> {});
+            } else if (RoomBackup.isRoomTable(backup.table())) {
+                readTable(backup, rooms::add);
+            } else {
+                table(backup, now.rows(backup.table()));
+            }
+        }
+        for (String table : left) {
+            for (Iterator<Row> rows = now.rows(table); rows.hasNext(); ) {
+                missing(rows.next());
+            }
+        }
+        RoomBackup.Plan plan = rooms.plan(now);
+        for (Change.Op op : plan.writes()) {
+            sink.accept(op);
+        }
+        occupiedRooms = plan.occupiedRooms();
+    }
+
+    /** Returns the writes to rooms with occupants. {@link #find} leaves them to {@link #restoreOccupiedRooms}. */
+    List<Change.Op> occupiedRooms() {
+        return occupiedRooms;
+    }
+
+    void restoreOccupiedRooms(Tables tables) throws ConsoleException {
+        for (Change.Op room : occupiedRooms) {
+            Await.done(rooms.restoreOccupied(tables, room.key()), Await.CHANGE_TIMEOUT);
+        }
+    }
+
+    /** Whether the backup was made by a cluster that had already removed the affiliations of deleted accounts. */
+    boolean tracksDeletions() {
+        return tracksDeletions;
+    }
+
+    private static void readTable(BackupReader backup, Consumer<Row> rows) throws IOException {
+        for (Row row = backup.next(); row != null; row = backup.next()) {
+            rows.accept(row);
+        }
+    }
+
+    private void table(BackupReader backup, Iterator<Row> rows) throws ConsoleException, IOException {
+        Row here = next(rows);
+        for (Row saved = backup.next(); saved != null; saved = backup.next()) {
+            while (here != null && here.key().compareTo(saved.key()) < 0) {
+                missing(here);
+                here = next(rows);
+            }
+            if (here == null || !here.key().equals(saved.key())) {
+                added(saved);
+                continue;
+            }
+            if (!Arrays.equals(here.value(), saved.value()) && !isPreserved(saved.table())) {
+                put(saved);
+            }
+            here = next(rows);
+        }
+        for (; here != null; here = next(rows)) {
+            missing(here);
+        }
+    }
+
+    private static @Nullable Row next(Iterator<Row> rows) {
+        return rows.hasNext() ? rows.next() : null;
+    }
+
+    private boolean isPreserved(String table) {
+        return running && BackupTables.isPreservedOnRollback(table);
+    }
+
+    /** Handles a row that exists now but is not in the backup. */
+    private void missing(Row row) throws ConsoleException, IOException {
+        String owner = BackupTables.owner(row.table(), row.key());
+        if (row.table().equals(BackupTables.ACCOUNTS)) {
+            (running && guests.test(owner) ? keptAccounts : deletedAccounts).add(owner);
+        }
+        if (!keptAccounts.contains(owner) && (!isPreserved(row.table()) || deletedAccounts.contains(owner))) {
+            sink.accept(new Change.Op(row.table(), row.key(), new byte[0], true, Change.ANY));
+            if (running && BackupTables.holdsNames(row.table())) {
+                sink.accept(DeletedNames.tombstone(row.key()));
+            }
+        }
+    }
+
+    /** Handles a row that exists only in the backup. */
+    private void added(Row saved) throws ConsoleException, IOException {
+        String owner = BackupTables.owner(saved.table(), saved.key());
+        if (!isPreserved(saved.table()) || (!owner.isEmpty() && now.get(BackupTables.ACCOUNTS, owner) == null)) {
+            put(saved);
+        }
+        if (running && BackupTables.holdsNames(saved.table()) && now.get(DeletedNames.TABLE, saved.key()) != null) {
+            // The former holder of the name is back, so a pending cleanup must not remove the restored affiliations.
+            sink.accept(new Change.Op(DeletedNames.TABLE, saved.key(), new byte[0], true, Change.ANY));
+        }
+    }
+
+    private void put(Row saved) throws ConsoleException, IOException {
+        sink.accept(new Change.Op(saved.table(), saved.key(), saved.value(), false, Change.ANY));
+    }
+}

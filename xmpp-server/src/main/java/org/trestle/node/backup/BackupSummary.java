@@ -1,0 +1,86 @@
+package org.trestle.node.backup;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.state.StateMemory;
+
+/**
+ * A summary of the content of a backup.
+ *
+ * @param rows the number of rows in each table
+ * @param domains the XMPP domains
+ * @param memory the memory that the tables occupy in a node, in bytes
+ */
+record BackupSummary(BackupManifest contents, Map<String, Integer> rows, List<String> domains, long memory) {
+
+    private static final String DOMAINS = "domains";
+
+    /** The categories that are counted for the operator, and the table of each. */
+    private static final Map<String, String> COUNTED = counted();
+
+    private static Map<String, String> counted() {
+        Map<String, String> counted = new LinkedHashMap<>();
+        counted.put("users", BackupTables.ACCOUNTS);
+        counted.put("callBridges", "callbridges");
+        counted.put("administrators", "operators");
+        counted.put("rosters", "of-account.rosters");
+        counted.put("waitingMessages", "of-account.offline");
+        counted.put("turnUsers", "turn-users");
+        return counted;
+    }
+
+    /** Summarizes the tables that were just written. */
+    static BackupSummary of(BackupManifest contents, TablesImage tables) {
+        Map<String, Integer> rows = new TreeMap<>();
+        tables.names().forEach(table -> rows.put(table, tables.size(table)));
+        List<String> domains = new ArrayList<>();
+        tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
+        return new BackupSummary(contents, rows, domains, 0);
+    }
+
+    static BackupSummary of(BackupReader backup) throws IOException {
+        Map<String, Integer> rows = new TreeMap<>();
+        List<String> domains = new ArrayList<>();
+        long memory = 0;
+        while (!backup.table().isEmpty()) {
+            String table = backup.table();
+            int count = 0;
+            for (Row row = backup.next(); row != null; row = backup.next()) {
+                count++;
+                memory += StateMemory.of(row);
+                if (table.equals(DOMAINS)) {
+                    domains.add(row.key());
+                }
+            }
+            rows.put(table, count);
+        }
+        return new BackupSummary(backup.contents(), rows, domains, memory);
+    }
+
+    /** Returns the counts by their JSON field names. */
+    Map<String, Integer> counts() {
+        Map<String, Integer> counts = new LinkedHashMap<>();
+        COUNTED.forEach((name, table) -> counts.put(name, rows.getOrDefault(table, 0)));
+        return counts;
+    }
+
+    /** Returns a text such as {@code 12 users, 3 call bridges}, omitting zero counts. */
+    String describe() {
+        List<String> describe = new ArrayList<>();
+        counts().forEach((name, count) -> {
+            String what = name.replaceAll("([A-Z])", " $1")
+                    .toLowerCase(java.util.Locale.ROOT)
+                    .replace("turn", "TURN");
+            if (count > 0) {
+                describe.add(count + " " + (count == 1 ? what.substring(0, what.length() - 1) : what));
+            }
+        });
+        return describe.isEmpty() ? "no users and no call bridges" : String.join(", ", describe);
+    }
+}

@@ -1,0 +1,138 @@
+package org.trestle.node.backup;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.backup.NodeFiles.Source;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.pki.PkiFile;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.TurnState;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.TurnControl;
+import org.trestle.node.xmpp.XmppControl;
+
+/**
+ * Restores a former member's local files and settings on this node. A part that fails is reported and does not prevent
+ * the others.
+ */
+final class NodeFilesRestorer {
+    private final NodeFiles own;
+    private final XmppControl xmpp;
+    private final TurnControl turn;
+    private final NodeStateManager changes;
+    private final List<String> remarks = new ArrayList<>();
+
+    NodeFilesRestorer(NodeFiles own, XmppControl xmpp, TurnControl turn, NodeStateManager changes) {
+        this.own = own;
+        this.xmpp = xmpp;
+        this.turn = turn;
+        this.changes = changes;
+    }
+
+    /** A part of the restore that can fail independently. */
+    @FunctionalInterface
+    private interface Part {
+        void run() throws ConsoleException, IOException, PkiException;
+    }
+
+    /** Restores the member's files, and returns a message for each part that failed or needs attention. */
+    List<String> restore(BackupManifest.Member member) {
+        Map<String, byte[]> files = member.files();
+        if (files == null) {
+            return List.of("the backup has no certificate of " + member.name()
+                    + ", which did not respond when it was made; install one with \"xmpp certs\"");
+        }
+        // Another host's listening addresses and DNS resolvers would not work on this one.
+        boolean sameAddress = own.address().equals(member.address());
+        attempt("the files of \"pki list\"", () -> area(files));
+        attempt("the settings of this node", () -> settings(files, sameAddress));
+        attempt("the certificate", () -> certificate(files, sameAddress));
+        attempt("the relay's settings", () -> turn.change(relay(files, sameAddress)));
+        return remarks;
+    }
+
+    private void attempt(String what, Part part) {
+        try {
+            part.run();
+        } catch (ConsoleException | IOException | PkiException refused) {
+            remarks.add(what + " could not be restored: " + refused.getMessage());
+        }
+    }
+
+    private void area(Map<String, byte[]> files) throws PkiException {
+        for (Map.Entry<String, byte[]> file : files.entrySet()) {
+            if (file.getKey().startsWith("pki/")) {
+                own.area().store(file.getKey().substring("pki/".length()), file.getValue());
+            }
+        }
+    }
+
+    /**
+     * Restores the certificate. One that came from the configuration is restored only if the current configuration
+     * names none.
+     */
+    private void certificate(Map<String, byte[]> files, boolean sameAddress)
+            throws ConsoleException, IOException, PkiException {
+        NodeState.Certificate found = install(files, Source.XMPP_INSTALLED);
+        if (found == null && !own.isConfigured(Source.XMPP_CONFIGURED)) {
+            found = install(files, Source.XMPP_CONFIGURED);
+            List<PkiFile> selfSigned = NodeFiles.of(files, Source.XMPP_SELF_SIGNED);
+            if (!selfSigned.isEmpty() && sameAddress) {
+                changes.runAndWait(() -> own.selfSigned(selfSigned));
+                if (xmpp.enabled()) {
+                    xmpp.restart();
+                }
+                return;
+            }
+            // Install the self-signed certificate, or this node would replace it because it names another host.
+            found = found == null ? install(files, Source.XMPP_SELF_SIGNED) : found;
+        }
+        if (found != null) {
+            xmpp.change(xmpp.state().withCertificate(found));
+        }
+    }
+
+    private NodeState.@Nullable Certificate install(Map<String, byte[]> files, Source source) throws PkiException {
+        List<PkiFile> found = NodeFiles.of(files, source);
+        return found.size() < 2
+                ? null
+                : new NodeState.Certificate(
+                        found.get(0).name(),
+                        found.get(1).name(),
+                        found.size() < 3 ? null : found.get(2).name(),
+                        own.area().install(found),
+                        List.of());
+    }
+
+    private static NodeState saved(Map<String, byte[]> files) throws IOException {
+        byte[] settings = files.get(NodeFiles.SETTINGS);
+        return settings == null
+                ? NodeState.NEW
+                : NodeState.of(new String(settings, StandardCharsets.UTF_8), NodeFiles.SETTINGS);
+    }
+
+    private void settings(Map<String, byte[]> files, boolean sameAddress) throws ConsoleException, IOException {
+        NodeState saved = saved(files);
+        NodeState after = xmpp.state().withEnabled(saved.enabled());
+        xmpp.change(sameAddress ? after.withListen(saved.listen()).withDns(saved.dns()) : after);
+        if (!saved.enabled()) {
+            remarks.add("XMPP is disabled on this node, as in the backup; start it with \"xmpp enable\"");
+        }
+    }
+
+    private TurnState relay(Map<String, byte[]> files, boolean sameAddress) throws IOException, PkiException {
+        TurnState saved = saved(files).turn();
+        NodeState.Certificate certificate = install(files, Source.TURN_INSTALLED);
+        if (certificate == null && !own.isConfigured(Source.TURN_CONFIGURED)) {
+            certificate = install(files, Source.TURN_CONFIGURED);
+        }
+        TurnState after = sameAddress ? saved : turn.state();
+        Boolean enabled = saved.enabled();
+        return (enabled == null ? after : after.withEnabled(enabled)).withCertificate(certificate);
+    }
+}

@@ -1,0 +1,32 @@
+package org.trestle.node.backup;
+
+import java.util.List;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Schema;
+
+/**
+ * The result of a restore on this node.
+ *
+ * @param commands the commands to run on the other hosts, one per host
+ */
+record RestoreResult(List<String> lines, List<String> commands) {
+    static final Fields<RestoreResult> FIELDS = Fields.<RestoreResult>of()
+            .with("success", Schema.FLAG, restored -> true)
+            .with("messages", Schema.list(Schema.TEXT), RestoreResult::lines)
+            .with("commands", Schema.list(Schema.TEXT), RestoreResult::commands)
+            .withText(RestoreResult::text);
+
+    RestoreResult {
+        lines = List.copyOf(lines);
+        commands = List.copyOf(commands);
+    }
+
+    private String text() {
+        String done = Confirmation.FIELDS.text(new Confirmation(lines));
+        return commands.isEmpty()
+                ? done
+                : done + "Copy the file to each of the other hosts and run one of these commands on each "
+                        + "(valid for one day):\n" + String.join("\n", commands) + "\n";
+    }
+}

@@ -1,0 +1,137 @@
+package org.trestle.node.backup;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesImage;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.FileResult;
+import org.trestle.node.console.Request;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.NewFile;
+
+/** Rolls a running cluster back to a backup. The membership and the connections are preserved. Its methods block. */
+final class RollbackProcedure {
+    /** The maximum number of passes. Concurrent changes that follow the last pass are kept. */
+    private static final int MAX_PASSES = 3;
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    private final Cluster cluster;
+    private final BackupCreator snapshots;
+    private final Predicate<String> guests;
+
+    RollbackProcedure(Cluster cluster, BackupCreator snapshots, Predicate<String> guests) {
+        this.cluster = cluster;
+        this.snapshots = snapshots;
+        this.guests = guests;
+    }
+
+    FileResult run(Request request) throws ConsoleException, IOException {
+        if (!cluster.serving()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "this node has no quorum, so nothing can be changed (\"xmpp cluster status\")");
+        }
+        BackupFile file = BackupFile.open(request);
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        RollbackPreview summarize = summarize(cluster.tables().image(), file, true, guests);
+        if (summarize.isEmpty()) {
+            return new FileResult(List.of("the cluster already matches the backup; nothing was changed"), null);
+        }
+        if (!request.has(BackupCommands.FORCE)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "nothing was changed yet. This backup was made at "
+                            + BackupCheckResult.time(file.summary().contents().createdAt())
+                            + "; a rollback would make these changes: "
+                            + summarize.describe() + ". Repeat the command with --force to apply them");
+        }
+        String kept = saveCurrentState(request, file);
+        apply(cluster, file, true, guests, this::requireAllMembers);
+        Await.appliedEverywhere(cluster);
+        return new FileResult(
+                List.of(
+                        "all nodes are rolled back to "
+                                + BackupCheckResult.time(
+                                        file.summary().contents().createdAt()) + ": " + summarize.describe(),
+                        "the previous state is in " + FileResult.name(kept)
+                                + ", with the same passphrase; to undo the rollback, run \"backup rollback\" with that file"),
+                kept);
+    }
+
+    private String saveCurrentState(Request request, BackupFile file) throws ConsoleException, IOException {
+        String name = "before-rollback-" + TIME.format(snapshots.now()) + ".bak";
+        NewFile kept = request.terminal().create(name, false);
+        OutputStream out = new BufferedOutputStream(kept, BackupCipher.BLOCK_BYTES);
+        snapshots.write(out, file.newCipher(snapshots.random()));
+        out.flush();
+        return kept.finish();
+    }
+
+    private void requireAllMembers() throws ConsoleException {
+        List<String> unable = snapshots.unavailableNodes();
+        if (!unable.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "a rollback of this size requires all members to be up and to run this version; "
+                            + String.join(", ", unable) + " did not respond. Nothing was changed");
+        }
+    }
+
+    static RollbackPreview summarize(TablesImage now, BackupFile file, boolean running, Predicate<String> guests)
+            throws ConsoleException, IOException {
+        RollbackPreview summarize = new RollbackPreview(now);
+        return file.read(backup -> {
+            BackupDiff differences = new BackupDiff(now, running, guests, summarize::count);
+            differences.find(backup);
+            differences.occupiedRooms().forEach(summarize::count);
+            return summarize;
+        });
+    }
+
+    /** Writes the differences repeatedly, until none remains or {@link #MAX_PASSES} passes are done. */
+    static void apply(
+            Cluster cluster,
+            BackupFile file,
+            boolean running,
+            Predicate<String> guests,
+            ChunkedChange.Precondition requireAllMembers)
+            throws ConsoleException, IOException {
+        Tables tables = cluster.tables();
+        boolean tracksDeletions = true;
+        for (int round = 0; round < MAX_PASSES; round++) {
+            ChunkedChange change = new ChunkedChange(tables, running, requireAllMembers);
+            BackupDiff differences = new BackupDiff(tables.image(), running, guests, change::add);
+            int total = file.read(backup -> {
+                differences.find(backup);
+                return change.total();
+            });
+            tracksDeletions = differences.tracksDeletions();
+            if (total > 0) {
+                change.commit();
+            } else if (differences.occupiedRooms().isEmpty()) {
+                break;
+            }
+            differences.restoreOccupiedRooms(tables);
+        }
+        if (!tracksDeletions) {
+            // The rooms of an older backup may name accounts that had been deleted; this starts the search for them.
+            Await.done(
+                    tables.commit(Change.of()
+                            .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
+                            .build()),
+                    Await.CHANGE_TIMEOUT);
+        }
+    }
+}

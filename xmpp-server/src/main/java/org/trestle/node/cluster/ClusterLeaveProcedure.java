@@ -1,0 +1,54 @@
+package org.trestle.node.cluster;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Membership;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Request;
+import org.trestle.node.shell.ConsoleException;
+
+/**
+ * Removes this node from its cluster. If other members remain, XMPP is disabled here. Otherwise clients that DNS still
+ * sends to this node would reach an isolated server with the users and secrets of a cluster that continues elsewhere.
+ */
+public final class ClusterLeaveProcedure {
+    static final String ENABLE_HINT = "run \"xmpp enable\" to serve clients again, alone or in another cluster";
+
+    private final Cluster cluster;
+    private final Membership membership;
+    private final ServiceSwitch service;
+
+    public ClusterLeaveProcedure(Cluster cluster, Membership membership, ServiceSwitch service) {
+        this.cluster = cluster;
+        this.membership = membership;
+        this.service = service;
+    }
+
+    /** Leaves the cluster, and returns whether XMPP was disabled as a result. */
+    public boolean leave(Request request) throws ConsoleException {
+        boolean before = service.enabled();
+        try {
+            Await.membership(membership.evacuate(request.has("--force"), this::disableXmpp, request::progress));
+        } catch (ConsoleException refused) {
+            if (before && !service.enabled() && cluster.status().clustered()) {
+                service.enable(true);
+            }
+            throw refused;
+        }
+        return before && !service.enabled();
+    }
+
+    /**
+     * Disables XMPP. This is saved before other nodes are notified, so a node that crashes while leaving restarts with
+     * XMPP disabled.
+     */
+    private CompletionStage<Void> disableXmpp() {
+        try {
+            service.enable(false);
+            return CompletableFuture.completedFuture(null);
+        } catch (ConsoleException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+}

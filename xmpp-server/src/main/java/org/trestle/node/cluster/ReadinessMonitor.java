@@ -1,0 +1,101 @@
+package org.trestle.node.cluster;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.keys.ClusterKey;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Capability;
+import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.SharedSettings;
+
+/** Logs when this node starts and stops serving, and initializes a new cluster's key and first domain. */
+public final class ReadinessMonitor implements Capability {
+    private static final Logger log = LoggerFactory.getLogger(ReadinessMonitor.class);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    private final NodeConfig config;
+    private final TaskMonitor setup;
+    private final Cluster cluster;
+    private final ClusterKey key;
+    private final SharedSettings settings;
+    private final NodeStateManager changes;
+    private final Timers timers;
+    private @Nullable Subscription subscription;
+
+    /** Accessed only on the thread of {@link NodeStateManager}. */
+    private boolean ready;
+
+    public ReadinessMonitor(
+            NodeConfig config,
+            Cluster cluster,
+            ClusterKey key,
+            SharedSettings settings,
+            NodeStateManager changes,
+            Timers timers,
+            MeterRegistry registry) {
+        this.timers = timers;
+        this.setup = new TaskMonitor("cluster-setup", registry);
+        this.config = config;
+        this.cluster = cluster;
+        this.key = key;
+        this.settings = settings;
+        this.changes = changes;
+    }
+
+    @Override
+    public String name() {
+        return "readiness";
+    }
+
+    /** Subscribes to changes of the serving state. */
+    @Override
+    public void start() {
+        subscription = cluster.onServing(serves -> changes.submit(() -> serving(serves)));
+    }
+
+    private void serving(boolean serves) {
+        if (serves) {
+            setUp();
+            log.info("READY node={} id={}", config.node().name(), cluster.self());
+            ready = true;
+        } else if (ready && cluster.status().role() == Role.JOINING) {
+            log.info("this node refuses logins while it joins a cluster");
+        } else if (ready) {
+            log.warn("NO QUORUM: this node cannot reach a majority of its cluster and refuses logins "
+                    + "until it does; \"xmpp cluster status\" shows what to do, including when the other "
+                    + "nodes are permanently lost");
+        }
+    }
+
+    /** Gives a new cluster its key and its configured domain, and retries for as long as this node serves. */
+    private void setUp() {
+        String domain = config.domain();
+        CompletionStage<Void> keyed = key.ensure();
+        CompletionStage<?> named = domain != null && settings.domain() == null ? settings.domain(domain) : keyed;
+        setup.watch(keyed.runAfterBoth(named, () -> {})).whenComplete((done, failed) -> {
+            if (failed != null) {
+                timers.after(RETRY_DELAY, () -> {
+                    if (cluster.serving()) {
+                        changes.submit(this::setUp);
+                    }
+                });
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        if (subscription != null) {
+            subscription.close();
+        }
+    }
+}

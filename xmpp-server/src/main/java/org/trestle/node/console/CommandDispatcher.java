@@ -1,0 +1,222 @@
+package org.trestle.node.console;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.node.config.SpellingSuggestions;
+import org.trestle.node.shell.Console;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.Terminal;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** Parses a command line, runs the command, and prints its result. */
+public final class CommandDispatcher implements Console {
+    private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);
+    private static final String JSON = "--json";
+    private static final String HELP = "--help";
+
+    private static final Fields<HelpPage> HELP_PAGE = Fields.<HelpPage>of()
+            .with("text", Schema.TEXT, HelpPage::text)
+            .with("commands", Schema.list(ConsoleCommand.FIELDS), HelpPage::commands)
+            .withText(HelpPage::text);
+
+    private final List<ConsoleCommand<?>> commands;
+    private final CommandMatcher words;
+    private final SuggestedCommands suggestedCommands;
+
+    /** The result of the help command. */
+    private record HelpPage(String text, List<ConsoleCommand<?>> commands) {}
+
+    public CommandDispatcher(List<ConsoleCommand<?>> commands) {
+        this.commands = List.copyOf(commands);
+        this.words = new CommandMatcher(commands);
+        this.suggestedCommands = new SuggestedCommands(words);
+    }
+
+    public List<ConsoleCommand<?>> commands() {
+        return commands;
+    }
+
+    /** Returns all commands in the format of {@code help --json}. */
+    public String helpJson() {
+        return TerminalEscaper.json(new CommandResult<>(new HelpPage("", commands), HELP_PAGE).json());
+    }
+
+    @Override
+    public int run(Invocation invocation, Terminal terminal) throws IOException {
+        return run(invocation, terminal, new ConsoleUser(ConsoleCommand.Permission.CHANGE, false));
+    }
+
+    /**
+     * The user who enters a command.
+     *
+     * @param permission the user's permission
+     * @param mayAbbreviate whether command words may be abbreviated, as long as they stay unambiguous
+     */
+    public record ConsoleUser(ConsoleCommand.Permission permission, boolean mayAbbreviate) {}
+
+    public int run(Invocation invocation, Terminal terminal, ConsoleUser user) throws IOException {
+        boolean json = invocation.arguments().contains(JSON);
+        CommandResult<?> answer;
+        try {
+            answer = answer(invocation, terminal, user);
+        } catch (ConsoleException refused) {
+            answer = CommandResult.failed(String.valueOf(refused.getMessage()));
+        } catch (RuntimeException internalError) {
+            // Last-resort handler: the operator gets a short message, and the log gets the stack trace.
+            log.error("console: internal error in {}", invocation.program(), internalError);
+            answer = CommandResult.failed("internal error (see the node's log for details): " + internalError);
+        }
+        String text =
+                user.mayAbbreviate() ? answer.text() : suggestedCommands.forShell(answer.text(), invocation.program());
+        terminal.out(json ? TerminalEscaper.json(answer.json()) : TerminalEscaper.lines(text));
+        return answer.exit();
+    }
+
+    private CommandResult<?> answer(Invocation invocation, Terminal terminal, ConsoleUser user)
+            throws ConsoleException, IOException {
+        List<String> typed = new ArrayList<>();
+        if (!invocation.program().equals("trestle")) {
+            typed.add(invocation.program());
+        }
+        typed.addAll(invocation.arguments());
+        if (typed.size() > 1
+                && typed.get(0).equals("trestle")) { // the shell form of a command, entered at the SSH prompt
+            typed.remove(0);
+        }
+        boolean json = typed.remove(JSON);
+        boolean help = typed.removeAll(List.of(HELP, "-h"));
+        int second = invocation.program().equals("trestle") ? 0 : 1;
+        if (typed.size() > second && typed.get(second).equals("help")) {
+            help = true;
+            typed.remove(second);
+        }
+        if (typed.isEmpty() || typed.get(typed.size() - 1).equals("help")) {
+            help = true;
+            typed.remove("help");
+        }
+        if (user.mayAbbreviate()) {
+            typed = words.expandAbbreviations(typed);
+        }
+        ConsoleCommand<?> command = find(typed);
+        if (command == null) {
+            typed = words.normalizeCase(typed);
+            command = find(typed);
+        }
+        if (help) {
+            return help(
+                    command != null && command.path().size() == typed.size() ? command : null,
+                    typed,
+                    user.mayAbbreviate() ? "--json and --help" : "--json, --help and --node DIR");
+        }
+        if (command == null) {
+            throw words.unknown(typed);
+        }
+        Request request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
+        if (!user.permission()
+                .covers(command.requiredPermission(request.options().keySet()))) {
+            throw new ConsoleException(
+                    ErrorCategory.FORBIDDEN,
+                    "this account is read-only: it cannot make changes or see secrets (\"user list\" "
+                            + "shows the roles)");
+        }
+        return command.execute(request);
+    }
+
+    /** Returns the command that these words begin with, or null. */
+    public @Nullable ConsoleCommand<?> find(List<String> typed) {
+        return words.find(typed);
+    }
+
+    private static Request request(ConsoleCommand<?> command, List<String> words, Terminal terminal, boolean json)
+            throws ConsoleException {
+        List<String> arguments = new ArrayList<>();
+        Map<String, String> options = new HashMap<>();
+        for (int i = 0; i < words.size(); i++) {
+            String word = words.get(i);
+            if (!word.startsWith("--")) {
+                arguments.add(command.usage().normalize(arguments.size(), word));
+                continue;
+            }
+            int equals = word.indexOf('=');
+            String option = equals < 0 ? word : word.substring(0, equals);
+            Usage.Parameter known = command.usage().option(option);
+            if (known == null) {
+                throw unknownOption(command, option);
+            }
+            if (known.type() == Usage.Type.FLAG) {
+                options.put(option, "");
+            } else if (equals >= 0) {
+                options.put(option, word.substring(equals + 1));
+            } else if (command.usage().hasOptionalValue(option)
+                    && (i + 1 == words.size() || words.get(i + 1).startsWith("--"))) {
+                options.put(option, "");
+            } else if (++i < words.size()) {
+                options.put(option, words.get(i));
+            } else {
+                throw new ConsoleException(option + " needs a value; usage: " + command.line());
+            }
+        }
+        String missing = command.usage().missing(arguments.size());
+        if (missing != null) {
+            throw new ConsoleException(missing + " is missing; usage: " + command.line());
+        }
+        int maxArguments = command.usage().maxArguments();
+        if (arguments.size() > maxArguments) {
+            throw new ConsoleException(
+                    "unexpected argument \"" + arguments.get(maxArguments) + "\"; usage: " + command.line());
+        }
+        return new Request(arguments, options, terminal, json);
+    }
+
+    private static ConsoleException unknownOption(ConsoleCommand<?> command, String option) {
+        List<String> known = new ArrayList<>(
+                command.usage().options().stream().map(Usage.Parameter::name).toList());
+        known.add(JSON);
+        known.add(HELP);
+        List<String> near = SpellingSuggestions.similar(option, known);
+        return new ConsoleException("unknown option " + option + "; "
+                + (near.isEmpty()
+                        ? "usage: " + command.line()
+                        : "did you mean " + SpellingSuggestions.alternatives(near) + "?"));
+    }
+
+    /**
+     * Returns the help for the commands that begin with the typed words.
+     *
+     * @param options the options that all commands accept
+     */
+    private CommandResult<?> help(@Nullable ConsoleCommand<?> command, List<String> typed, String options)
+            throws ConsoleException {
+        List<ConsoleCommand<?>> shown = words.under(typed);
+        if (shown.isEmpty()) {
+            ConsoleCommand<?> found = find(typed);
+            if (found == null) {
+                throw words.unknown(typed);
+            }
+            shown = List.of(found);
+        }
+        int width = shown.stream()
+                .mapToInt(candidate -> candidate.line().length())
+                .max()
+                .orElse(0);
+        StringBuilder text = new StringBuilder();
+        for (ConsoleCommand<?> candidate : shown) {
+            text.append(candidate.line())
+                    .append(" ".repeat(width - candidate.line().length() + 2))
+                    .append(candidate.summary())
+                    .append('\n');
+        }
+        if (command == null || shown.size() > 1) {
+            text.append("Every command accepts " + options + ".\n");
+        }
+        return new CommandResult<>(new HelpPage(text.toString(), shown), HELP_PAGE);
+    }
+}

@@ -1,0 +1,48 @@
+package org.trestle.node.console;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.node.shell.ConsoleException;
+
+/** Makes read-only commands show up-to-date cluster state, even if this node lags behind. */
+public final class ReadBarrier {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private ReadBarrier() {}
+
+    /**
+     * Waits until this node has applied every entry committed before the call, and warns if it cannot confirm that.
+     * Read-only commands never fail for lack of a quorum, because that is when they are needed most.
+     */
+    public static void await(Cluster cluster, Request request) {
+        if (!cluster.serving()) {
+            request.progress(
+                    cluster.status().commitIndex() == 0
+                            ? "this node has not reached its cluster since it started: its data on disk is intact, "
+                                    + "and is shown once a majority of nodes is up (\"xmpp cluster status\")"
+                            : "this node has no quorum: showing its last known state" + age(cluster.status()));
+            return;
+        }
+        try {
+            Await.done(cluster.tables().barrier(), TIMEOUT);
+        } catch (ConsoleException late) {
+            request.progress("this node could not reach the other nodes in time: showing its last known state");
+        }
+    }
+
+    /** Returns the time since the last contact with a majority, as a suffix for a message; empty if unknown. */
+    static String age(ClusterStatus status) {
+        List<Duration> lastContacts = status.peers().stream()
+                .filter(peer -> !peer.id().equals(status.self()))
+                .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
+                .sorted()
+                .toList();
+        int others = status.peers().size() / 2; // together with this node, these form a majority
+        return others == 0 || lastContacts.size() < others
+                ? ""
+                : ", from " + DurationText.format(lastContacts.get(others - 1)) + " ago";
+    }
+}

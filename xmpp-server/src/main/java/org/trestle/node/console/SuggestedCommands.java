@@ -1,0 +1,37 @@
+package org.trestle.node.console;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Rewrites the commands that messages suggest so that they can be run in a shell. A package installation has only the
+ * programs {@code trestle} and {@code xmpp}. {@code trestle} accepts every command; there is never a program named
+ * {@code node}.
+ */
+final class SuggestedCommands {
+    /** Matches a command after a double quote, or after a colon at the end of a sentence. */
+    private static final Pattern SUGGESTED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
+
+    private final CommandMatcher words;
+
+    SuggestedCommands(CommandMatcher words) {
+        this.words = words;
+    }
+
+    /**
+     * Prefixes suggested commands with {@code trestle} where necessary.
+     *
+     * @param program the program that the user ran; if it is neither {@code trestle} nor {@code xmpp}, all programs are
+     *     installed
+     */
+    String forShell(String text, String program) {
+        boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");
+        return SUGGESTED.matcher(text).replaceAll(found -> {
+            String family = found.group(1);
+            boolean isProgram = family.equals("xmpp") || (hasAll && !family.equals("node"));
+            boolean isCommand = !words.under(List.of(family, found.group(2))).isEmpty();
+            return Matcher.quoteReplacement((isCommand && !isProgram ? "trestle " : "") + found.group());
+        });
+    }
+}

@@ -1,0 +1,153 @@
+package org.trestle.node.dns;
+
+import io.netty.util.NetUtil;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.config.HostName;
+import org.trestle.node.console.ServerFunction;
+
+/**
+ * Computes the DNS records that must be published so that clients find this service, and the requirements that they
+ * must meet.
+ */
+final class ExpectedRecords {
+    /** The TTL of five minutes. A node that moves is found again soon, and resolvers are not queried for each call. */
+    static final int TTL_SECONDS = 300;
+
+    private final Map<String, List<ZoneRecord>> byOwner = new LinkedHashMap<>();
+    private final Map<String, String> hosts = new LinkedHashMap<>();
+
+    /**
+     * The properties of a cluster that matter for DNS.
+     *
+     * @param domains the domains, with the primary one first
+     * @param componentPort the port for call bridges
+     * @param sharedPort the port for clients behind restrictive firewalls; 0 if there is none
+     * @param webPort the HTTPS port; 0 if there is none
+     */
+    record ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {}
+
+    /**
+     * A node.
+     *
+     * @param host the name or address at which clients reach it
+     * @param relay null while it runs no relay
+     */
+    record Node(
+            String name,
+            String host,
+            int clientPort,
+            @Nullable Relay relay) {}
+
+    /** @param tlsPort 0 when there is none */
+    record Relay(String host, int port, int tlsPort) {}
+
+    /** One record. */
+    record ZoneRecord(String owner, String type, String data) {
+        @Override
+        public String toString() {
+            return String.format(Locale.ROOT, "%-40s %d IN %-4s %s", owner, TTL_SECONDS, type, data);
+        }
+    }
+
+    /**
+     * An SRV service that clients look up.
+     *
+     * @param ports the ports that its records may name
+     * @param isNeeded whether the service is required because clients have no other way to find the nodes
+     */
+    record SrvService(String owner, ServerFunction purpose, Set<Integer> ports, boolean isNeeded) {
+        /** Returns the domain to which the service belongs. */
+        String domain() {
+            return owner.split("\\.", 3)[2];
+        }
+    }
+
+    private ExpectedRecords() {}
+
+    static List<ZoneRecord> lines(ClusterTopology site) {
+        ExpectedRecords made = new ExpectedRecords();
+        site.domains().forEach(domain -> made.clients(site, domain));
+        String primary = site.domains().get(0);
+        site.nodes()
+                .forEach(node -> made.service("_xmpp-component._tcp." + primary, site.componentPort(), node, primary));
+        for (Node node : site.nodes()) {
+            Relay relay = node.relay();
+            if (relay != null) {
+                String target = made.target(node, relay.host(), "turn-", primary);
+                made.service("_turn._udp." + primary, 0, relay.port(), target);
+                made.service("_turn._tcp." + primary, 0, relay.port(), target);
+                if (relay.tlsPort() != 0) {
+                    made.service("_turns._tcp." + primary, 0, relay.tlsPort(), target);
+                }
+            }
+        }
+        Stream<ZoneRecord> addresses = made.hosts.entrySet().stream()
+                .map(host ->
+                        new ZoneRecord(host.getValue(), host.getKey().indexOf(':') < 0 ? "A" : "AAAA", host.getKey()));
+        return Stream.concat(made.byOwner.values().stream().flatMap(List::stream), addresses)
+                .toList();
+    }
+
+    private void clients(ClusterTopology site, String domain) {
+        String primary = site.domains().get(0);
+        site.nodes().forEach(node -> service("_xmpp-client._tcp." + domain, node.clientPort(), node, primary));
+        site.nodes().forEach(node -> service("_xmpps-client._tcp." + domain, node.clientPort(), node, primary));
+        if (site.sharedPort() != 0) {
+            for (Node node : site.nodes()) {
+                service("_xmpps-client._tcp." + domain, 5, site.sharedPort(), target(node, node.host(), "", primary));
+            }
+        }
+    }
+
+    private void service(String owner, int port, Node node, String primary) {
+        service(owner, 0, port, target(node, node.host(), "", primary));
+    }
+
+    private void service(String owner, int priority, int port, String target) {
+        byOwner.computeIfAbsent(owner, first -> new ArrayList<>())
+                .add(new ZoneRecord(owner + ".", "SRV", priority + " 1 " + port + " " + target));
+    }
+
+    /**
+     * Returns the SRV target for a host. A target must be a name, so a host that has only an address is assigned one.
+     */
+    private String target(Node node, String host, String prefix, String domain) {
+        if (NetUtil.createByteArrayFromIpAddressString(host) == null) {
+            return host + ".";
+        }
+        return hosts.computeIfAbsent(host, address -> prefix + label(node.name()) + "." + domain + ".");
+    }
+
+    private static String label(String name) {
+        String first = name.toLowerCase(Locale.ROOT).split("\\.", 2)[0];
+        return HostName.problem(first) == null ? first : "xmpp" + Integer.toHexString(name.hashCode());
+    }
+
+    /** Returns the services that clients look up and the ports that their records may name. */
+    static List<SrvService> services(ClusterTopology site) {
+        List<SrvService> services = new ArrayList<>();
+        Set<Integer> clients =
+                new TreeSet<>(site.nodes().stream().map(Node::clientPort).toList());
+        if (site.sharedPort() != 0) {
+            clients.add(site.sharedPort());
+        }
+        for (String domain : site.domains()) {
+            services.add(new SrvService("_xmpp-client._tcp." + domain + ".", ServerFunction.LOGINS, clients, true));
+            services.add(new SrvService("_xmpps-client._tcp." + domain + ".", ServerFunction.LOGINS, clients, false));
+        }
+        services.add(new SrvService(
+                "_xmpp-component._tcp." + site.domains().get(0) + ".",
+                ServerFunction.BRIDGES,
+                Set.of(site.componentPort()),
+                true));
+        return services;
+    }
+}

@@ -1,0 +1,106 @@
+package org.trestle.node.drain;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.ClusterQuery.Replies;
+import org.trestle.xmpp.server.RedirectTargets;
+import org.trestle.xmpp.session.DrainingNodes;
+
+/**
+ * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. Thread-safe.
+ */
+final class DrainTargets implements RedirectTargets {
+    private static final String RPC_SUBJECT = "takes";
+
+    private final Cluster cluster;
+    private final DrainingNodes draining;
+    private final int componentPort;
+    private final int sharedPort;
+    private final ClusterQuery clusterQuery;
+    private volatile List<String> clients = List.of();
+    private volatile List<String> shared = List.of();
+    private volatile List<String> components = List.of();
+
+    /**
+     * Creates the tracker, and answers the same RPC from other nodes.
+     *
+     * @param componentPort this node's component port, which is also assumed for older nodes that do not report theirs
+     * @param sharedPort this node's shared port; 0 if it has none
+     * @param acceptsClients whether this node accepts clients
+     */
+    DrainTargets(
+            Cluster cluster,
+            DrainingNodes draining,
+            int componentPort,
+            int sharedPort,
+            BooleanSupplier acceptsClients) {
+        this.cluster = cluster;
+        this.draining = draining;
+        this.componentPort = componentPort;
+        this.sharedPort = sharedPort;
+        this.clusterQuery = new ClusterQuery(cluster);
+        clusterQuery.register(
+                RPC_SUBJECT,
+                () -> acceptsClients.getAsBoolean()
+                        ? List.of(List.of(Integer.toString(componentPort), Integer.toString(sharedPort)))
+                        : List.of());
+    }
+
+    /** Queries the other nodes again. */
+    CompletionStage<Void> refresh() {
+        return clusterQuery.query(RPC_SUBJECT).thenAccept(this::update);
+    }
+
+    private void update(Replies answers) {
+        List<String> forClients = new ArrayList<>();
+        List<String> forComponents = new ArrayList<>();
+        List<String> forShared = new ArrayList<>();
+        List<Peer> peers = cluster.status().peers();
+        for (Peer peer : peers) {
+            List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
+            Integer port = isEligible(peer) ? port(update) : null;
+            if (port != null) {
+                forClients.add(peer.client().toString());
+                forComponents.add(new NodeAddress(peer.client().host(), port).toString());
+                int open = update == null || update.get(0).size() < 2
+                        ? 0
+                        : Integer.parseInt(update.get(0).get(1));
+                if (open != 0) {
+                    forShared.add(new NodeAddress(peer.client().host(), open).toString());
+                }
+            }
+        }
+        clients = List.copyOf(forClients);
+        shared = List.copyOf(forShared.isEmpty() ? forClients : forShared);
+        components = List.copyOf(forComponents);
+    }
+
+    private boolean isEligible(Peer peer) {
+        return peer.up() && peer.voting() && !peer.id().equals(cluster.self()) && !draining.contains(peer.id());
+    }
+
+    private @Nullable Integer port(@Nullable List<List<String>> update) {
+        if (update == null) {
+            return componentPort;
+        }
+        return update.isEmpty() ? null : Integer.valueOf(update.get(0).get(0));
+    }
+
+    /** Prefers shared ports for a client of the shared port, because its firewall may allow no other port. */
+    @Override
+    public List<String> forClients(int port) {
+        return port != 0 && port == sharedPort ? shared : clients;
+    }
+
+    @Override
+    public List<String> forComponents() {
+        return components;
+    }
+}

@@ -1,0 +1,91 @@
+package org.trestle.node.pki;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.trestle.net.ServerIdentity;
+import org.trestle.node.console.Request;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.shell.Utf8Input;
+
+/**
+ * The current content of the source files from which a command installed a key, its certificate and an optional bundle.
+ */
+record CertificateSourceFiles(List<PkiFile> files) {
+
+    /**
+     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
+     * one of them.
+     */
+    static List<String> sources(Request request, List<PkiFile> files) {
+        List<String> sources = new ArrayList<>();
+        for (PkiFile file : files) {
+            String path = file.path();
+            if (path == null) {
+                return List.of();
+            }
+            if (!isReadable(path, file.bytes())) {
+                request.progress("this node's user may not read " + path
+                        + ", so run the command again when the certificate is renewed; with read access, the "
+                        + "node would reload it automatically");
+                return List.of();
+            }
+            sources.add(path);
+        }
+        return sources;
+    }
+
+    private static boolean isReadable(String path, byte[] content) {
+        try {
+            return Arrays.equals(Files.readAllBytes(Utf8Input.path(path)), content);
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns whether all source files still exist, as far as this user can tell. Operators often delete them after
+     * installation.
+     */
+    static boolean allExist(List<String> sources) {
+        return !sources.isEmpty() && sources.stream().noneMatch(source -> Files.notExists(Utf8Input.path(source)));
+    }
+
+    static CertificateSourceFiles read(List<String> sources) throws PkiException {
+        List<PkiFile> files = new ArrayList<>();
+        for (String source : sources) {
+            files.add(PkiFile.of(Utf8Input.path(source)));
+        }
+        return new CertificateSourceFiles(files);
+    }
+
+    /** Builds the identity from the files. Error messages contain their full paths. */
+    ServerIdentity identity(Instant now) throws PkiException {
+        return IdentityFiles.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
+    }
+
+    boolean isInstalled(NodeState.Certificate installed) {
+        return PkiDirectory.folder(named(installed)).equals(installed.folder());
+    }
+
+    NodeState.Certificate install(PkiDirectory area, NodeState.Certificate before) throws PkiException {
+        return new NodeState.Certificate(
+                before.key(), before.certificate(), before.bundle(), area.install(named(before)), before.sources());
+    }
+
+    /** Returns the files under the names that the operator knows. */
+    private List<PkiFile> named(NodeState.Certificate installed) {
+        List<PkiFile> named = new ArrayList<>(List.of(
+                new PkiFile(installed.key(), files.get(0).bytes()),
+                new PkiFile(installed.certificate(), files.get(1).bytes())));
+        if (files.size() > 2) {
+            named.add(new PkiFile(
+                    Objects.requireNonNull(installed.bundle()), files.get(2).bytes()));
+        }
+        return named;
+    }
+}

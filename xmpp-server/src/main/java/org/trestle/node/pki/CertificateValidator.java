@@ -1,0 +1,59 @@
+package org.trestle.node.pki;
+
+import io.netty.util.NetUtil;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.ServerIdentity;
+import org.trestle.net.ServerTls;
+import org.trestle.net.TrialHandshake;
+import org.trestle.node.config.NodeConfig;
+
+/**
+ * Validates a certificate from any source before it is used. It applies the checks that clients make and then performs
+ * a trial handshake.
+ *
+ * @param tls the TLS provider of this node's ports
+ * @param host the host name of this node; null if it has only an IP address, which CAs rarely certify
+ */
+public record CertificateValidator(
+        ServerTls.Provider tls, @Nullable String host) {
+
+    public static CertificateValidator of(NodeConfig config) {
+        String host = config.node().client().host();
+        return new CertificateValidator(
+                config.tlsProvider(), NetUtil.createByteArrayFromIpAddressString(host) == null ? host : null);
+    }
+
+    /**
+     * Returns the reasons why clients could not connect, as phrases that follow the certificate's name, or an empty
+     * list.
+     *
+     * @param domain the domain that clients expect; null if there is no specific one
+     */
+    public List<String> objections(ServerIdentity identity, @Nullable String domain, Instant now) {
+        List<String> found = CertificateChecks.problems(identity, domain, now);
+        String failure = found.isEmpty() ? TrialHandshake.failure(identity, tls) : null;
+        return failure == null ? found : List.of("a trial handshake with it fails: " + failure);
+    }
+
+    /** Fails if clients would reject {@code fresh} but accept the current certificate. */
+    public void checkRenewal(ServerIdentity present, ServerIdentity fresh, @Nullable String domain, Instant now)
+            throws PkiException {
+        if (present.equals(fresh)) {
+            return;
+        }
+        List<String> found = objections(fresh, domain, now);
+        if (!found.isEmpty() && CertificateChecks.problems(present, domain, now).isEmpty()) {
+            throw new PkiException("clients would refuse " + fresh.certificateFile() + ": " + String.join("; ", found));
+        }
+    }
+
+    /** Returns a warning if the node's certificate lacks the node's host name, otherwise null. */
+    public @Nullable String missingName(ServerIdentity own) {
+        return host == null || own.covers(host)
+                ? null
+                : "the certificate " + own.certificateFile() + " is not for " + host + ", the name of this node:"
+                        + " browsers that open its pages refuse it, and so do call bridges that are given this name";
+    }
+}

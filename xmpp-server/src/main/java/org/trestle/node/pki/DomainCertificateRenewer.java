@@ -1,0 +1,130 @@
+package org.trestle.node.pki;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.net.ServerIdentity;
+import org.trestle.node.settings.HostedDomain;
+import org.trestle.node.settings.HostedDomain.NamedPem;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.SharedSettings;
+
+/**
+ * Renews the certificates of additional domains for all nodes from files on this node. The most recently issued
+ * certificate wins, so several nodes with their own files converge on the same one.
+ */
+public final class DomainCertificateRenewer {
+    private static final Logger log = LoggerFactory.getLogger(DomainCertificateRenewer.class);
+
+    private final SharedSettings settings;
+    private final TaskMonitor replication;
+    private final CertificateValidator preflight;
+    private final Supplier<Instant> clock;
+    private volatile List<CertificateProblem> problems = List.of();
+
+    public DomainCertificateRenewer(
+            SharedSettings settings, CertificateValidator preflight, Supplier<Instant> clock, MeterRegistry registry) {
+        this.replication = new TaskMonitor("domain-certificate-renewal", registry);
+        this.settings = settings;
+        this.preflight = preflight;
+        this.clock = clock;
+    }
+
+    /**
+     * Converts an identity for replication. Only the required chain is included, because a full CA bundle would not fit
+     * into a row.
+     */
+    public static HostedDomain.Identity pack(
+            ServerIdentity identity, String key, String certificate, @Nullable String bundle) {
+        Object[] chain = identity.chain().toArray();
+        return new HostedDomain.Identity(
+                named(key, identity.key()), named(certificate, chain), bundle == null ? null : named(bundle, chain));
+    }
+
+    private static NamedPem named(String name, Object... objects) {
+        return new NamedPem(name, new String(PemText.write(objects), StandardCharsets.US_ASCII));
+    }
+
+    /** Parses the identity that the cluster stores for a domain. */
+    static ServerIdentity unpack(HostedDomain.Identity identity, Instant now) throws PkiException {
+        NamedPem bundle = identity.bundle();
+        return IdentityFiles.read(
+                file(identity.key()), file(identity.certificate()), bundle == null ? null : file(bundle), now);
+    }
+
+    private static PkiFile file(NamedPem file) {
+        return new PkiFile(file.name(), file.pem().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Reads the files again. Must not be called concurrently. */
+    public void renew(NodeState state) {
+        replication.succeeded(); // Any renewal that failed earlier is attempted again below.
+        List<CertificateProblem> found = new ArrayList<>();
+        for (HostedDomain domain : settings.domains()) {
+            HostedDomain.Identity identity = domain.identity();
+            List<String> files = state.domainFiles().getOrDefault(domain.name(), List.of());
+            if (identity != null && CertificateSourceFiles.allExist(files)) {
+                CertificateProblem problem = renew(domain.name(), identity, files);
+                if (problem != null) {
+                    found.add(problem);
+                }
+            }
+        }
+        found.stream().filter(each -> !problems.contains(each)).forEach(each -> log.warn("{}", each.message()));
+        problems = List.copyOf(found);
+    }
+
+    private @Nullable CertificateProblem renew(String domain, HostedDomain.Identity identity, List<String> files) {
+        Instant now = clock.get();
+        ServerIdentity present;
+        try {
+            present = unpack(identity, now);
+        } catch (PkiException unusable) {
+            return null; // the component that presents the certificate reports this error
+        }
+        try {
+            ServerIdentity fresh = CertificateSourceFiles.read(files).identity(now);
+            if (issued(fresh).isAfter(issued(present))) {
+                preflight.checkRenewal(present, fresh, domain, now);
+                NamedPem bundle = identity.bundle();
+                store(new HostedDomain(
+                        domain,
+                        pack(
+                                fresh,
+                                identity.key().name(),
+                                identity.certificate().name(),
+                                bundle == null ? null : bundle.name())));
+            }
+            return null;
+        } catch (PkiException unusable) {
+            return IdentitySource.notRenewed(domain + "'s", domain, present, String.valueOf(unusable.getMessage()));
+        }
+    }
+
+    private static Instant issued(ServerIdentity identity) {
+        return identity.certificate().getNotBefore().toInstant();
+    }
+
+    private void store(HostedDomain domain) {
+        settings.add(domain).whenComplete((done, failed) -> {
+            if (failed == null) {
+                log.info("the certificate of the domain {} was renewed, for all nodes", domain.name());
+            } else {
+                log.warn("the certificate of the domain {} is not renewed yet: {}", domain.name(), failed.toString());
+                replication.failed(failed);
+            }
+        });
+    }
+
+    /** Returns the problems with newer certificates that cannot be used. Thread-safe. */
+    public List<CertificateProblem> problems() {
+        return problems;
+    }
+}

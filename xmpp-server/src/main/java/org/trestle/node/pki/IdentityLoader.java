@@ -1,0 +1,141 @@
+package org.trestle.node.pki;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.ServerIdentity;
+import org.trestle.node.console.Request;
+import org.trestle.node.settings.HostedDomain;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.shell.ConsoleException;
+
+/** Loads the key and certificate that a command specifies as {@code <key-file> <crt-file> [<crt-bundle>] [--force]}. */
+public final class IdentityLoader {
+    static final String FORCE = "--force";
+
+    private final PkiFileResolver files;
+    private final CertificateValidator preflight;
+
+    public IdentityLoader(PkiFileResolver files, CertificateValidator preflight) {
+        this.files = files;
+        this.preflight = preflight;
+    }
+
+    /**
+     * A matching set of files.
+     *
+     * @param files the key file, the certificate file and the optional bundle
+     */
+    public record LoadedIdentity(List<PkiFile> files, ServerIdentity identity) {
+
+        /** Returns the identity for replication to all nodes, with the file names that the operator knows. */
+        public HostedDomain.Identity packed() {
+            return DomainCertificateRenewer.pack(
+                    identity, identity.keyFile(), identity.certificateFile(), identity.bundleFile());
+        }
+    }
+
+    /**
+     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
+     * one of them.
+     */
+    public static List<String> sources(Request request, LoadedIdentity found) {
+        return CertificateSourceFiles.sources(request, found.files());
+    }
+
+    /**
+     * Reads the files named by the arguments from {@code first} on. Fails if clients would reject the certificate,
+     * unless the command is forced.
+     *
+     * @param domain the domain that clients expect; null if there is no specific one
+     */
+    public LoadedIdentity find(Request request, int first, @Nullable String domain)
+            throws ConsoleException, IOException {
+        List<PkiFile> found = new ArrayList<>();
+        for (String name :
+                request.arguments().subList(first, request.arguments().size())) {
+            found.add(files.find(request.terminal(), name));
+        }
+        try {
+            ServerIdentity identity = identity(found);
+            List<String> objections = preflight.objections(identity, domain, Instant.now());
+            if (!objections.isEmpty() && !request.has(FORCE)) {
+                throw new ConsoleException("clients would refuse " + identity.certificateFile() + ": "
+                        + String.join("; ", objections) + "; nothing was changed (" + FORCE + " installs it anyway)");
+            }
+            String warning = CertificateChecks.chainWarning(identity, Instant.now());
+            if (warning != null) {
+                request.progress(warning);
+            }
+            return new LoadedIdentity(found, identity);
+        } catch (PkiException unusable) {
+            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
+        }
+    }
+
+    /**
+     * Builds the identity. For an encrypted file, it uses the copy that "pki unlock" stored on the node, if there is
+     * one.
+     */
+    private ServerIdentity identity(List<PkiFile> found) throws PkiException {
+        PkiFile locked = found.get(0);
+        found.set(0, unlocked(locked, EncryptedKeys.KEY));
+        found.set(1, unlocked(found.get(1), EncryptedKeys.CERTIFICATE));
+        try {
+            return IdentityFiles.read(
+                    found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
+        } catch (PkiException unusable) {
+            locked.key(); // throws if the key is encrypted; in that case the node's file of the same name was a
+            // different key
+            throw unusable;
+        }
+    }
+
+    private PkiFile unlocked(PkiFile file, String ending) throws PkiException {
+        String name = EncryptedKeys.unlockedName(file, ending);
+        PkiFile kept = name == null ? null : files.onNode(name);
+        return kept == null ? file : kept;
+    }
+
+    /**
+     * Warns about names that the node's certificate lacks even though clients of the primary domain can connect.
+     *
+     * @param published the host name that "dns expected" assigns to a node that has only an address; null while there
+     *     is no domain
+     * @param domains the domains that have no certificate of their own
+     */
+    public void warnAboutMissingNames(
+            Request request, LoadedIdentity found, @Nullable String published, List<String> domains) {
+        ServerIdentity own = found.identity();
+        String missing = preflight.missingName(own);
+        if (missing != null) {
+            request.progress(missing);
+        } else if (preflight.host() == null && published != null && !own.covers(published)) {
+            request.progress("the certificate " + own.certificateFile() + " is not for " + published
+                    + ", this node's name in \"trestle dns expected\": call bridges and browsers that use "
+                    + "this name refuse it");
+        }
+        domains.stream()
+                .filter(domain -> !own.covers(domain))
+                .forEach(domain -> request.progress("the certificate " + own.certificateFile() + " is not for " + domain
+                        + ", so its clients refuse it; \"xmpp multi_domain add " + domain
+                        + " <key> <crt>\" gives the domain one of its own"));
+    }
+
+    /** Stores the files on the node, and records their source paths if the node can read them there. */
+    public NodeState.Certificate install(Request request, LoadedIdentity found) throws ConsoleException {
+        List<PkiFile> installed = found.files();
+        try {
+            return new NodeState.Certificate(
+                    installed.get(0).name(),
+                    installed.get(1).name(),
+                    installed.size() > 2 ? installed.get(2).name() : null,
+                    files.area().install(installed),
+                    CertificateSourceFiles.sources(request, installed));
+        } catch (PkiException unwritable) {
+            throw new ConsoleException(unwritable.getMessage() + "; nothing was changed", unwritable);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package org.trestle.node.pki;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.NewFile;
+import org.trestle.node.shell.Terminal;
+import org.trestle.node.shell.Utf8Input;
+
+/** A terminal that also resolves file names in the node's file area, as shown by {@code pki list} and SFTP. */
+public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area) implements Terminal {
+    @Override
+    public void out(String text) throws IOException {
+        terminal.out(text);
+    }
+
+    @Override
+    public void live(String text) throws IOException, ConsoleException {
+        terminal.live(text);
+    }
+
+    @Override
+    public void err(String text) throws IOException {
+        terminal.err(text);
+    }
+
+    /** Reads the operator's local file, or the node's file if there is no local one. */
+    @Override
+    public byte[] file(String name) throws IOException, ConsoleException {
+        try {
+            return terminal.file(name);
+        } catch (ConsoleException notThere) {
+            if (!area.has(name)) {
+                throw notThere;
+            }
+            try {
+                return area.read(name);
+            } catch (PkiException gone) {
+                throw notThere;
+            }
+        }
+    }
+
+    @Override
+    public InputStream open(String name) throws IOException, ConsoleException {
+        try {
+            return terminal.open(name);
+        } catch (ConsoleException notThere) {
+            return new ByteArrayInputStream(file(name));
+        }
+    }
+
+    @Override
+    public NewFile create(String name, boolean replace) throws IOException, ConsoleException {
+        return terminal.create(name, replace);
+    }
+
+    /**
+     * Returns the path of the operator's local file, even if this node cannot access it, or otherwise the path of the
+     * node's file.
+     */
+    @Override
+    public @Nullable String localPath(String name) {
+        String own = terminal.localPath(name);
+        if (!area.has(name) || (own != null && !Files.notExists(Utf8Input.path(own)))) {
+            return own;
+        }
+        try {
+            return area.path(name).toString();
+        } catch (PkiException noName) {
+            return null;
+        }
+    }
+
+    @Override
+    public String secret(String prompt) throws IOException, ConsoleException {
+        return terminal.secret(prompt);
+    }
+
+    @Override
+    public @Nullable String suppliedSecret(String option) throws ConsoleException {
+        return terminal.suppliedSecret(option);
+    }
+}

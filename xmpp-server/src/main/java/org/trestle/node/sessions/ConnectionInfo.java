@@ -1,0 +1,48 @@
+package org.trestle.node.sessions;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.server.OnlineEndpoint;
+
+/**
+ * A client session or call bridge connection in the cluster.
+ *
+ * @param jid the full JID of a session, or a call bridge's domain
+ * @param node the name of the node that holds the connection
+ * @param role {@code session}, {@code away}, {@code active} or {@code stand-by}, see {@link OnlineEndpoint.Role}
+ * @param details null if that node did not respond
+ */
+public record ConnectionInfo(
+        String jid, String node, String role, @Nullable Details details) {
+
+    /** The details that only the connection's node knows. */
+    public record Details(String address, boolean secured, Instant since) {}
+
+    /** Returns whether this is a call bridge connection. */
+    public boolean isBridge() {
+        return role.equals(roleName(OnlineEndpoint.Role.ACTIVE)) || role.equals(roleName(OnlineEndpoint.Role.STAND_BY));
+    }
+
+    static String roleName(OnlineEndpoint.Role role) {
+        return role.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    static List<String> row(OnlineEndpoint online) {
+        return List.of(
+                online.jid(),
+                roleName(online.role()),
+                online.address(),
+                online.secured() ? "tls" : "plain",
+                online.since().toString());
+    }
+
+    static ConnectionInfo of(String node, List<String> row) {
+        return new ConnectionInfo(
+                row.get(0),
+                node,
+                row.get(1),
+                new Details(row.get(2), row.get(3).equals("tls"), Instant.parse(row.get(4))));
+    }
+}

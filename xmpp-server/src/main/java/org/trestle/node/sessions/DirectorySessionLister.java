@@ -1,0 +1,54 @@
+package org.trestle.node.sessions;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.trestle.auth.accounts.Account;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.Directory;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.xmpp.server.OnlineEndpoint;
+
+/** Lists a node's connections from the replicated session directory, for use when the node does not respond. */
+public record DirectorySessionLister(
+        Directory directory, Accounts accounts, CallBridges callBridges, SharedSettings settings) {
+
+    /** Returns the connections on {@code node} whose JID contains {@code part}. */
+    MergedResults<ConnectionInfo> of(Peer node, String part) {
+        List<ConnectionInfo> found = new ArrayList<>();
+        for (Account account : accounts.list()) {
+            for (Binding binding : directory.bindings(account.jid())) {
+                String jid = binding.account() + "/" + binding.resource();
+                if (binding.node().equals(node.id()) && SessionQuery.contains(jid, part)) {
+                    found.add(connection(jid, node, OnlineEndpoint.Role.SESSION));
+                }
+            }
+        }
+        for (String domain : settings.domainNames()) {
+            for (CallBridge bridge : callBridges.list()) {
+                String jid = bridge.name() + "." + domain;
+                List<Attachment> attachments =
+                        SessionQuery.contains(jid, part) ? directory.attachments(jid) : List.of();
+                for (Attachment attachment : attachments) {
+                    if (attachment.node().equals(node.id())) {
+                        boolean active = attachment.equals(attachments.get(0));
+                        found.add(connection(
+                                jid, node, active ? OnlineEndpoint.Role.ACTIVE : OnlineEndpoint.Role.STAND_BY));
+                    }
+                }
+            }
+        }
+        found.sort(Comparator.comparing(ConnectionInfo::jid));
+        return new MergedResults<>(
+                found.size(), found.stream().limit(SessionQuery.MAX_RESULTS).toList(), List.of());
+    }
+
+    private static ConnectionInfo connection(String jid, Peer node, OnlineEndpoint.Role role) {
+        return new ConnectionInfo(jid, node.name(), ConnectionInfo.roleName(role), null);
+    }
+}

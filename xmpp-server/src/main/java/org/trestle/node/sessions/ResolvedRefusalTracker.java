@@ -1,0 +1,49 @@
+package org.trestle.node.sessions;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Directory;
+
+/**
+ * Tracks when each call bridge last connected or had its secret revoked. Refusals before that time count as resolved.
+ * Thread-safe.
+ */
+public final class ResolvedRefusalTracker {
+    /** The time of the last such event, keyed by component domain or by call bridge name. */
+    private final Map<String, Instant> last = new ConcurrentHashMap<>();
+
+    private volatile Instant lastConnection = Instant.MIN;
+
+    public ResolvedRefusalTracker(CallBridges callBridges, Directory directory, Supplier<Instant> clock) {
+        callBridges.onRevoked(name -> last.put(name, clock.get()));
+        directory.listen(new Directory.Listener() {
+            @Override
+            public void attached(Attachment attachment) {
+                lastConnection = clock.get();
+                last.put(attachment.domain(), lastConnection);
+            }
+        });
+    }
+
+    /**
+     * Returns whether a refusal at this time is still unresolved.
+     *
+     * @param jid the JID with which the named call bridge connects
+     */
+    public boolean isUnresolved(Instant refused, String name, String jid) {
+        return refused.isAfter(last.getOrDefault(name, Instant.MIN))
+                && refused.isAfter(last.getOrDefault(jid, Instant.MIN));
+    }
+
+    /**
+     * Returns whether a refusal of an unidentified call bridge is still unresolved. Any later connection resolves it;
+     * if a different call bridge connected, the refused one will soon be refused again.
+     */
+    public boolean isUnresolved(Instant refused) {
+        return refused.isAfter(lastConnection);
+    }
+}

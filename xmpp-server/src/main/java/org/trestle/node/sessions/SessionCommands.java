@@ -1,0 +1,69 @@
+package org.trestle.node.sessions;
+
+import java.time.Duration;
+import java.util.List;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Request;
+import org.trestle.node.shell.ConsoleException;
+
+/**
+ * The commands {@code xmpp sessions} and {@code xmpp refusals}, which list the cluster's connections and refused
+ * logins.
+ */
+public final class SessionCommands implements Capability {
+    /** This is longer than the timeout of the RPC to each node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final SessionQuery query;
+
+    public SessionCommands(SessionQuery query) {
+        this.query = query;
+    }
+
+    @Override
+    public String name() {
+        return "people";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<SessionCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp sessions",
+                        "[<part>]",
+                        "lists the connections on all nodes; part: filters by a substring of the JID or "
+                                + "address, or by node name",
+                        SessionListReport.SESSIONS,
+                        SessionCommands::sessions),
+                CommandDefinition.readOnly(
+                        "xmpp refusals",
+                        "",
+                        "shows the refused logins on all nodes, and the actual cause",
+                        SessionListReport.REFUSALS,
+                        SessionCommands::refusals));
+    }
+
+    private SessionListReport.Sessions sessions(Request request) throws ConsoleException {
+        String filter = request.arguments().isEmpty() ? "" : request.argument(0);
+        MergedResults<ConnectionInfo> results = Await.done(query.connected(filter), TIMEOUT);
+        warnUnresponsive(request, results, "its sessions are taken from the replicated session directory");
+        return new SessionListReport.Sessions(filter, results);
+    }
+
+    private MergedResults<RefusedLogins> refusals(Request request) throws ConsoleException {
+        MergedResults<RefusedLogins> results = Await.done(query.refused(), TIMEOUT);
+        warnUnresponsive(request, results, "its refused logins are not shown");
+        return results;
+    }
+
+    private static void warnUnresponsive(Request request, MergedResults<?> results, String consequence) {
+        results.unresponsive().forEach(name -> request.progress(name + " does not respond: " + consequence));
+    }
+}

@@ -1,0 +1,116 @@
+package org.trestle.node.sessions;
+
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Schema;
+import org.trestle.node.sessions.ConnectionInfo.Details;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
+final class SessionListReport {
+    private static final Fields<ConnectionInfo> CONNECTION = Fields.<ConnectionInfo>of()
+            .with("jid", Schema.TEXT, ConnectionInfo::jid)
+            .with("callBridge", Schema.FLAG, ConnectionInfo::isBridge)
+            .with("state", Schema.TEXT, ConnectionInfo::role)
+            .with("node", Schema.TEXT, ConnectionInfo::node)
+            .optional("address", Schema.TEXT, connection -> {
+                Details details = connection.details();
+                return details == null ? null : details.address();
+            })
+            .optional("tls", Schema.FLAG, connection -> {
+                Details details = connection.details();
+                return details == null ? null : details.secured();
+            })
+            .optional("since", Schema.TEXT, connection -> {
+                Details details = connection.details();
+                return details == null ? null : details.since();
+            });
+
+    private static final Fields<RefusedLogins> REFUSAL = Fields.<RefusedLogins>of()
+            .with("cause", Schema.TEXT, refused -> refused.line().cause().code())
+            .with("node", Schema.TEXT, RefusedLogins::node)
+            .with("address", Schema.TEXT, refused -> refused.line().address())
+            .optional("username", Schema.TEXT, refused -> refused.line().username())
+            .with("detail", Schema.TEXT, refused -> refused.line().detail())
+            .with("count", Schema.NUMBER, refused -> refused.line().count())
+            .with("first", Schema.TEXT, refused -> refused.line().first())
+            .with("last", Schema.TEXT, refused -> refused.line().last())
+            .optional(
+                    "component", Schema.FLAG, refused -> refused.line().cause().component());
+
+    /**
+     * The result of {@code xmpp sessions}.
+     *
+     * @param filter the filter; empty to match all
+     */
+    record Sessions(String filter, MergedResults<ConnectionInfo> results) {}
+
+    static final Fields<Sessions> SESSIONS = Fields.<Sessions>of()
+            .with("total", Schema.NUMBER, sessions -> sessions.results().total())
+            .with("most", Schema.NUMBER, sessions -> SessionQuery.MAX_RESULTS)
+            .with(
+                    "sessions",
+                    Schema.list(CONNECTION),
+                    sessions -> sessions.results().found())
+            .with(
+                    "silentNodes",
+                    Schema.list(Schema.TEXT),
+                    sessions -> sessions.results().unresponsive())
+            .withText(SessionListReport::format);
+
+    static final Fields<MergedResults<RefusedLogins>> REFUSALS = Fields.<MergedResults<RefusedLogins>>of()
+            .with("refusals", Schema.list(REFUSAL), MergedResults::found)
+            .with("silentNodes", Schema.list(Schema.TEXT), MergedResults::unresponsive)
+            .withText(SessionListReport::format);
+
+    private SessionListReport() {}
+
+    private static String format(Sessions sessions) {
+        MergedResults<ConnectionInfo> results = sessions.results();
+        if (results.total() == 0) {
+            String filter = sessions.filter();
+            return "no sessions"
+                    + (filter.isEmpty()
+                            ? ""
+                            : " whose JID, address or node matches \"" + TerminalEscaper.of(filter) + "\"")
+                    + "\n";
+        }
+        StringBuilder text = new StringBuilder();
+        for (ConnectionInfo connection : results.found()) {
+            text.append(TerminalEscaper.of(connection.jid())).append("  ").append(connection.node());
+            Details details = connection.details();
+            if (details != null) {
+                text.append("  ")
+                        .append(details.address())
+                        .append(details.secured() ? "  TLS" : "  no TLS")
+                        .append("  since ")
+                        .append(details.since());
+            }
+            text.append(state(connection)).append('\n');
+        }
+        long more = results.total() - results.found().size();
+        if (more > 0) {
+            text.append("… and ").append(more).append(" more; give a part of a JID or address to narrow the list\n");
+        }
+        return text.toString();
+    }
+
+    private static String state(ConnectionInfo connection) {
+        if (connection.isBridge()) {
+            return "  call bridge, " + connection.role().replace('-', ' ');
+        }
+        return connection.role().equals("away") ? "  connection lost, can be resumed" : "";
+    }
+
+    private static String format(MergedResults<RefusedLogins> results) {
+        StringBuilder text = new StringBuilder();
+        for (RefusedLogins refused : results.found()) {
+            var line = refused.line();
+            text.append(line.last()).append("  ").append(refused.node()).append("  ");
+            text.append(line.address()).append("  ");
+            text.append(line.username() == null ? "-" : line.username()).append("  ");
+            text.append(line.times()).append("  ");
+            text.append(line.cause().code()).append(": ").append(line.detail()).append('\n');
+        }
+        return results.found().isEmpty() ? "no logins were refused since the nodes started\n" : text.toString();
+    }
+}

@@ -1,0 +1,55 @@
+package org.trestle.node.shell;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Builds the command that starts a node. A node installed from the package has its own configuration, user and service,
+ * and fails to start after a node run by another user has left files in its directory.
+ */
+public final class StartCommand {
+    /** The configuration file of a node that was installed from the package. */
+    public static final Path PACKAGED = Path.of("/etc/trestle/trestle.conf");
+
+    /** This directory exists while systemd is running. */
+    private static final Path SYSTEMD = Path.of("/run/systemd/system");
+
+    private StartCommand() {}
+
+    /** Returns the command that starts a node installed from the package. */
+    public static String packaged() throws IOException {
+        Path directory = Path.of(ConsoleClient.DEFAULT_DIRECTORY);
+        String owner = Files.isDirectory(directory) ? Files.getOwner(directory).getName() : "trestle";
+        return packaged(Files.isDirectory(SYSTEMD), owner, user());
+    }
+
+    static String packaged(boolean isService, String owner, String currentUser) {
+        return isService
+                ? "systemctl start trestle"
+                : as(owner, currentUser).concat("trestle run --config ").concat(PACKAGED.toString());
+    }
+
+    /** Returns the command that starts the node in the data directory. */
+    static String of(Path directory) throws IOException {
+        if (directory.toString().equals(ConsoleClient.DEFAULT_DIRECTORY) && Files.exists(PACKAGED)) {
+            return packaged();
+        }
+        String owner = Files.isDirectory(directory) ? Files.getOwner(directory).getName() : user();
+        return as(owner, user()).concat("trestle run");
+    }
+
+    /**
+     * Returns the prefix that runs a command as the owner. None is needed if the owner is the current user, or is root:
+     * a volume may belong to root and be writable by a group, and no node needs to run as root.
+     */
+    private static String as(String owner, String currentUser) {
+        return owner.equals(currentUser) || owner.equals("root")
+                ? ""
+                : "runuser -u ".concat(owner).concat(" -- ");
+    }
+
+    private static String user() {
+        return System.getProperty("user.name");
+    }
+}

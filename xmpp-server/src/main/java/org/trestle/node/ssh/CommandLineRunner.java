@@ -1,0 +1,38 @@
+package org.trestle.node.ssh;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jline.reader.ParsedLine;
+import org.jline.reader.Parser;
+import org.jline.reader.impl.DefaultParser;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiDirectoryTerminal;
+import org.trestle.node.shell.Invocation;
+import org.trestle.node.shell.Terminal;
+
+/** Parses and runs a command line from the prompt or from an SSH exec request. */
+record CommandLineRunner(CommandDispatcher commands, PkiDirectory files) {
+    static final Parser PARSER = new DefaultParser();
+
+    static List<String> words(String line) {
+        ParsedLine parsed = PARSER.parse(line, line.length());
+        return parsed.words().stream().filter(word -> !word.isEmpty()).toList();
+    }
+
+    /** Runs the line and returns its exit code. */
+    int run(String line, Operator caller, Terminal terminal) throws IOException {
+        List<String> words = new ArrayList<>(words(line));
+        if (words.size() > 1 && words.get(0).equals("trestle")) {
+            words.remove(0);
+        }
+        words.replaceAll(word -> word.equals("?") ? "--help" : word);
+        return commands.run(
+                new Invocation("trestle", words),
+                new PkiDirectoryTerminal(terminal, files),
+                new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.of(caller.role()), true));
+    }
+}

@@ -1,0 +1,51 @@
+package org.trestle.node.ssh;
+
+/** Wraps long lines at word boundaries, and indents continuation lines to the column where the text began. */
+final class LineWrapper {
+    /** The minimum width of a wrapped column, in characters. */
+    private static final int MIN_COLUMN_WIDTH = 24;
+
+    private LineWrapper() {}
+
+    static String of(String text, int width) {
+        if (width < MIN_COLUMN_WIDTH || text.startsWith("{")) { // JSON output must stay on one line.
+            return text;
+        }
+        StringBuilder fitted = new StringBuilder();
+        int start = 0;
+        while (start < text.length()) {
+            int end = text.indexOf('\n', start);
+            line(text.substring(start, end < 0 ? text.length() : end), width, fitted);
+            if (end < 0) {
+                break;
+            }
+            fitted.append('\n');
+            start = end + 1;
+        }
+        return fitted.toString();
+    }
+
+    private static void line(String line, int width, StringBuilder to) {
+        String indent = " ".repeat(column(line, width));
+        String rest = line;
+        while (rest.length() > width) {
+            int space = rest.lastIndexOf(' ', width);
+            if (space <= indent.length()) { // The terminal wraps a word that is too long.
+                break;
+            }
+            to.append(rest.substring(0, space).stripTrailing()).append('\n');
+            rest = indent + rest.substring(space).strip();
+        }
+        to.append(rest);
+    }
+
+    /** Returns the position of the last table column, or of the value after a label. */
+    private static int column(String line, int width) {
+        int gap = line.lastIndexOf("  ", width - MIN_COLUMN_WIDTH);
+        int label = line.indexOf(" : ");
+        if (label >= 0 && label <= width - MIN_COLUMN_WIDTH) {
+            return label + 3;
+        }
+        return gap > 0 ? gap + 2 : 2;
+    }
+}

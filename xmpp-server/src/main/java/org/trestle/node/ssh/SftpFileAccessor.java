@@ -1,0 +1,234 @@
+package org.trestle.node.ssh;
+
+import java.io.IOException;
+import java.nio.channels.Channel;
+import java.nio.channels.SeekableByteChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.CopyOption;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserPrincipal;
+import java.security.Principal;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.sshd.common.AttributeRepository.AttributeKey;
+import org.apache.sshd.server.session.ServerSession;
+import org.apache.sshd.sftp.server.DirectoryHandle;
+import org.apache.sshd.sftp.server.FileHandle;
+import org.apache.sshd.sftp.server.Handle;
+import org.apache.sshd.sftp.server.SftpEventListener;
+import org.apache.sshd.sftp.server.SftpFileSystemAccessor;
+import org.apache.sshd.sftp.server.SftpSubsystemProxy;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiException;
+
+/**
+ * Exposes the file area over SFTP as a single directory. Only administrators can write. Only certificates and
+ * certificate requests can be downloaded, because other files may contain keys or passwords. An uploaded file becomes
+ * visible when it is complete.
+ */
+final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListener {
+    /** Set when the client closes a file. A file that it left open is incomplete. */
+    private static final AttributeKey<Boolean> CLOSED_BY_CLIENT = new AttributeKey<>();
+
+    private final PkiDirectory files;
+    private final SshAccounts callers;
+
+    SftpFileAccessor(PkiDirectory files, SshAccounts callers) {
+        this.files = files;
+        this.callers = callers;
+    }
+
+    /**
+     * Resolves every client path. It accepts only the root directory and file names directly in it, whether or not they
+     * exist.
+     */
+    @Override
+    public Path resolveLocalFilePath(SftpSubsystemProxy client, Path root, String name) throws IOException {
+        caller(client);
+        Path path = SftpFileSystemAccessor.super.resolveLocalFilePath(client, root, name);
+        Path plain = path.toAbsolutePath().normalize();
+        if (plain.getNameCount() > 1 || (plain.getNameCount() == 1 && !files.isName(name(plain)))) {
+            throw new NoSuchFileException(name, null, "directories are not supported");
+        }
+        return path;
+    }
+
+    private static String name(Path file) {
+        return String.valueOf(file.getFileName());
+    }
+
+    private Operator caller(SftpSubsystemProxy client) throws IOException {
+        Operator caller = callers.find(client.getServerSession().getUsername());
+        if (caller == null) {
+            throw new AccessDeniedException("this account no longer has SSH access");
+        }
+        return caller;
+    }
+
+    private void requireWriteAccess(SftpSubsystemProxy client, Path file) throws IOException {
+        if (caller(client).role() != Operator.Role.ADMIN) {
+            throw new AccessDeniedException(name(file), null, "only administrators can modify files");
+        }
+    }
+
+    @Override
+    public SeekableByteChannel openFile(
+            SftpSubsystemProxy client,
+            @Nullable FileHandle opened,
+            Path file,
+            @Nullable String handle,
+            Set<? extends OpenOption> options,
+            FileAttribute<?> @Nullable ... attributes)
+            throws IOException {
+        String name = name(file);
+        try {
+            if (!options.contains(StandardOpenOption.WRITE)) {
+                if (files.has(name) && !files.isPublic(name)) {
+                    throw new AccessDeniedException(name, null, "files that may contain secrets cannot be downloaded");
+                }
+                return Files.newByteChannel(files.path(name), StandardOpenOption.READ);
+            }
+            requireWriteAccess(client, file);
+            // Without a handle, the client is only setting the length of an uploaded file, which has no effect.
+            if (opened != null && files.has(name) && !options.contains(StandardOpenOption.TRUNCATE_EXISTING)) {
+                throw new AccessDeniedException(name, null, "only complete files can be uploaded");
+            }
+            return new Upload(files, name);
+        } catch (PkiException unusable) {
+            throw new AccessDeniedException(name, null, unusable.getMessage());
+        }
+    }
+
+    @Override
+    public void closing(ServerSession session, String remote, Handle local) {
+        local.setAttribute(CLOSED_BY_CLIENT, true);
+    }
+
+    @Override
+    public void closeFile(
+            SftpSubsystemProxy client,
+            @Nullable FileHandle opened,
+            Path file,
+            @Nullable String handle,
+            @Nullable Channel channel,
+            Set<? extends OpenOption> options)
+            throws IOException {
+        if (channel instanceof Upload upload && opened != null && opened.getAttribute(CLOSED_BY_CLIENT) != null) {
+            upload.commit();
+        }
+        if (channel != null) {
+            channel.close();
+        }
+    }
+
+    @Override
+    public DirectoryStream<Path> openDirectory(
+            SftpSubsystemProxy client, DirectoryHandle opened, Path folder, String handle, LinkOption... options)
+            throws IOException {
+        List<Path> found;
+        try {
+            found = files.list().stream().map(folder::resolve).toList();
+        } catch (PkiException unreadable) {
+            throw new IOException(unreadable.getMessage(), unreadable);
+        }
+        return new DirectoryStream<>() {
+            @Override
+            public java.util.Iterator<Path> iterator() {
+                return found.iterator();
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public void removeFile(SftpSubsystemProxy client, Path file, boolean folder) throws IOException {
+        requireWriteAccess(client, file);
+        if (folder || !files.has(name(file))) {
+            throw new NoSuchFileException(name(file));
+        }
+        files.delete(name(file));
+    }
+
+    @Override
+    public void renameFile(SftpSubsystemProxy client, Path from, Path to, Collection<CopyOption> options)
+            throws IOException {
+        requireWriteAccess(client, to);
+        if (files.has(name(to)) && !options.contains(StandardCopyOption.REPLACE_EXISTING)) {
+            throw new FileAlreadyExistsException(name(to));
+        }
+        files.rename(name(from), name(to));
+    }
+
+    @Override
+    public void createDirectory(SftpSubsystemProxy client, Path folder) throws IOException {
+        throw new AccessDeniedException(name(folder), null, "directories are not supported");
+    }
+
+    @Override
+    public void createLink(SftpSubsystemProxy client, Path link, Path existing, boolean symbolic) throws IOException {
+        throw new AccessDeniedException(name(link), null, "links are not supported");
+    }
+
+    @Override
+    public void copyFile(SftpSubsystemProxy client, Path from, Path to, Collection<CopyOption> options)
+            throws IOException {
+        throw new AccessDeniedException(name(to), null, "only complete files can be uploaded");
+    }
+
+    // Clients set the times, modes and owners of uploaded files. These requests are ignored because the node owns all
+    // files.
+
+    @Override
+    public void setFileAttribute(
+            SftpSubsystemProxy client,
+            Path file,
+            String view,
+            String attribute,
+            @Nullable Object value,
+            LinkOption... options) {}
+
+    @Override
+    public void setFileOwner(SftpSubsystemProxy client, Path file, Principal value, LinkOption... options) {}
+
+    @Override
+    public void setGroupOwner(SftpSubsystemProxy client, Path file, Principal value, LinkOption... options) {}
+
+    @Override
+    public void setFilePermissions(
+            SftpSubsystemProxy client, Path file, Set<PosixFilePermission> permissions, LinkOption... options) {}
+
+    @Override
+    public void setFileAccessControl(SftpSubsystemProxy client, Path file, List<AclEntry> acl, LinkOption... options) {}
+
+    @Override
+    public void applyExtensionFileAttributes(
+            SftpSubsystemProxy client, Path file, Map<String, byte[]> extensions, LinkOption... options) {}
+
+    @Override
+    public UserPrincipal resolveFileOwner(SftpSubsystemProxy client, Path file, UserPrincipal name) {
+        return name;
+    }
+
+    @Override
+    public GroupPrincipal resolveGroupOwner(SftpSubsystemProxy client, Path file, GroupPrincipal name) {
+        return name;
+    }
+}

@@ -1,0 +1,143 @@
+package org.trestle.node.syslog;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.TimeArgument;
+import org.trestle.node.shell.ConsoleException;
+
+/** The commands that search, page through and follow this node's recent log lines. */
+final class LogViewCommands {
+    private static final int PAGE_LINES = 40;
+    private static final int DEFAULT_TAIL_LINES = 10;
+    private static final Duration DAY = Duration.ofDays(1);
+    /** The default follow duration for scripts, which receive all output at the end. */
+    private static final Duration SCRIPT_FOLLOW_DURATION = Duration.ofSeconds(1);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    private static final Fields<LogLine> LINE = Fields.<LogLine>of()
+            .with("at", Schema.TEXT, LogLine::at)
+            .with("level", Schema.TEXT, LogLine::level)
+            .with("source", Schema.TEXT, LogLine::source)
+            .with("message", Schema.TEXT, LogLine::message);
+
+    private static final Fields<List<LogLine>> LINES =
+            Fields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
+
+    /** The text form is empty because the lines have already been streamed to the terminal. */
+    private static final Fields<List<LogLine>> FOLLOWED = Fields.<List<LogLine>>of()
+            .with("lines", Schema.list(LINE), all -> all)
+            .withText(all -> "");
+
+    private final Syslog syslog;
+
+    LogViewCommands(Syslog syslog) {
+        this.syslog = syslog;
+    }
+
+    List<ConsoleCommand<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    static List<CommandDefinition<LogViewCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "syslog search",
+                        "<text>…",
+                        "shows the lines of this node's log that have this in them",
+                        LINES,
+                        LogViewCommands::search),
+                CommandDefinition.readOnly(
+                        "syslog tail",
+                        "[<lines>]",
+                        "shows the last lines of this node's log",
+                        LINES,
+                        LogViewCommands::tail),
+                CommandDefinition.readOnly(
+                        "syslog page",
+                        "[<number>]",
+                        "shows " + PAGE_LINES
+                                + " lines of this node's log; page 1 has the last ones, page 2 those before",
+                        LINES,
+                        LogViewCommands::page),
+                CommandDefinition.readOnly(
+                        "syslog follow",
+                        "[--for TIME]",
+                        "shows the lines of this node's log as they come, until you leave",
+                        FOLLOWED,
+                        LogViewCommands::follow));
+    }
+
+    private List<LogLine> tail(Request request) throws ConsoleException {
+        String count = request.argumentOrNull(0);
+        return last(
+                count == null ? DEFAULT_TAIL_LINES : number(count, 1, Syslog.MAX_RETAINED_LINES, "a number of lines"),
+                0);
+    }
+
+    private List<LogLine> page(Request request) throws ConsoleException {
+        String page = request.argumentOrNull(0);
+        int max = Syslog.MAX_RETAINED_LINES / PAGE_LINES;
+        return last(PAGE_LINES, page == null ? 0 : number(page, 1, max, "a page number") - 1);
+    }
+
+    static int number(String text, int min, int max, String what) throws ConsoleException {
+        if (text.matches("\\d{1,9}")) {
+            int number = Integer.parseInt(text);
+            if (number >= min && number <= max) {
+                return number;
+            }
+        }
+        throw new ConsoleException("\"" + text + "\" is not " + what + " from " + min + " to " + max);
+    }
+
+    private List<LogLine> search(Request request) {
+        String text = String.join(" ", request.arguments()).toLowerCase(Locale.ROOT);
+        return syslog.since(0).lines().stream()
+                .filter(line -> line.toString().toLowerCase(Locale.ROOT).contains(text))
+                .toList();
+    }
+
+    private List<LogLine> last(int count, int pages) {
+        List<LogLine> all = syslog.since(0).lines();
+        int end = Math.max(0, all.size() - count * pages);
+        return all.subList(Math.max(0, end - count), end);
+    }
+
+    private List<LogLine> follow(Request request) throws ConsoleException, IOException {
+        boolean program = request.batch();
+        @Nullable String option = request.option("--for");
+        Duration time =
+                option == null ? program ? SCRIPT_FOLLOW_DURATION : DAY : TimeArgument.parseDuration(option, DAY);
+        long end = System.nanoTime() + time.toNanos();
+        List<LogLine> seen = new ArrayList<>();
+        long next = Math.max(0, syslog.since(Long.MAX_VALUE).next() - DEFAULT_TAIL_LINES);
+        while (true) {
+            Syslog.Lines newLines = syslog.since(next);
+            next = newLines.next();
+            if (program) {
+                seen.addAll(newLines.lines());
+            } else {
+                StringBuilder text = new StringBuilder();
+                newLines.lines().forEach(line -> text.append(line).append('\n'));
+                request.terminal().live(text.toString()); // Even an empty write detects a disconnect.
+            }
+            if (System.nanoTime() - end >= 0
+                    || Thread.currentThread().isInterrupted()
+                    || seen.size() > Syslog.MAX_RETAINED_LINES) {
+                return seen;
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package org.trestle.node.turn;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Request;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.RelayRefusal;
+
+/** Collects the refusals of the relays on all nodes, because a client may use any of them. Thread-safe. */
+public final class ClusterRefusalQuery {
+    private static final String SUBJECT = "turn.refusals";
+
+    /** The overall timeout, which exceeds the timeout for a single node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final ClusterQuery everyone;
+
+    /**
+     * The refusals of one relay with one cause and one client address.
+     *
+     * @param line the summary, whose cause is the machine-readable label
+     */
+    record NodeRefusal(String node, int code, RefusalSummary<String> line) {}
+
+    public ClusterRefusalQuery(RelayEventLogger journal, Cluster cluster) {
+        this.everyone = new ClusterQuery(cluster);
+        everyone.register(
+                SUBJECT,
+                () -> journal.refusals().stream().map(ClusterRefusalQuery::row).toList());
+    }
+
+    /** Returns the refusals, most recent first. */
+    List<NodeRefusal> all(Request request) throws ConsoleException {
+        ClusterQuery.Replies answers = Await.done(everyone.query(SUBJECT), TIMEOUT);
+        answers.unresponsive()
+                .forEach(name -> request.progress(name + " does not answer: its relay's refusals are not shown"));
+        return answers.rows().entrySet().stream()
+                .flatMap(node -> node.getValue().stream().map(row -> refusal(node.getKey(), row)))
+                .sorted(Comparator.comparing(
+                                (NodeRefusal refusal) -> refusal.line().last())
+                        .reversed())
+                .toList();
+    }
+
+    private static List<String> row(RefusalSummary<RelayRefusal> line) {
+        @Nullable String username = line.username();
+        return List.of(
+                RelayEventLogger.label(line.cause()),
+                Integer.toString(line.cause().code().number()),
+                line.address(),
+                username == null ? "" : username,
+                line.detail(),
+                Long.toString(line.count()),
+                line.first().toString(),
+                line.last().toString());
+    }
+
+    private static NodeRefusal refusal(String node, List<String> row) {
+        String username = row.get(3);
+        return new NodeRefusal(
+                node,
+                Integer.parseInt(row.get(1)),
+                new RefusalSummary<>(
+                        row.get(0),
+                        row.get(2),
+                        username.isEmpty() ? null : username,
+                        row.get(4),
+                        Long.parseLong(row.get(5)),
+                        Instant.parse(row.get(6)),
+                        Instant.parse(row.get(7))));
+    }
+}

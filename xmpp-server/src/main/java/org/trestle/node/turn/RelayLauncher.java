@@ -1,0 +1,140 @@
+package org.trestle.node.turn;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Await;
+import org.trestle.node.ports.ListenAddresses;
+import org.trestle.node.ports.PortCheck;
+import org.trestle.node.settings.TurnState;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.RelayEventLogger;
+import org.trestle.turn.relay.AlternateServers;
+
+/** Starts a relay on this node: plans its addresses, checks that its ports are free, and supplies its dependencies. */
+public final class RelayLauncher {
+    private static final Logger log = LoggerFactory.getLogger(RelayLauncher.class);
+
+    /** The timeout for a relay to start, stop or answer. */
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final TurnService.Dependencies parts;
+    private final TurnIdentity identity;
+    private final RelayEventLogger journal;
+
+    RelayLauncher(TurnService.Dependencies parts, TurnIdentity identity, RelayEventLogger journal) {
+        this.parts = parts;
+        this.identity = identity;
+        this.journal = journal;
+    }
+
+    RelayPlan plan(TurnState now) throws ConsoleException {
+        NodeConfig.Listen listen = parts.node().listen();
+        RelayPlan plan = RelayAddressPlanner.plan(
+                parts.config(),
+                now,
+                listen.address(),
+                parts.node().node().client().host(),
+                words -> ListenAddresses.of(words).addresses());
+        if (listen.shared() == 0) {
+            return plan;
+        }
+        if (listen.shared() == plan.tlsPort()) {
+            throw new ConsoleException("port " + listen.shared()
+                    + " already accepts TURN over TLS together with XMPP (trestle.listen.shared): choose "
+                    + "another port for TLS alone");
+        }
+        return plan.withShared(
+                listen.shared(), ListenAddresses.of(List.of(listen.address())).addresses());
+    }
+
+    /** Starts a relay with the settings in {@code now}. */
+    NodeRelay relay(TurnState now, String realm, AlternateServers alternates) throws ConsoleException {
+        RelayPlan plan = plan(now);
+        check(plan, null);
+        NodeConfig.Listen listen = parts.node().listen();
+        CompletionStage<NodeRelay> starting = NodeRelay.start(
+                plan,
+                new NodeRelay.Dependencies(
+                        realm,
+                        parts.tables()::credentials,
+                        alternates,
+                        journal,
+                        identity.keys(),
+                        Set.of(listen.client(), listen.component(), listen.cluster(), listen.shared()),
+                        parts.relays()::relayedPorts));
+        NodeRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
+        TurnConfig config = parts.config();
+        log.info(
+                "TURN relay on {} port {}{}, relayed ports {}-{}",
+                plan.listenSpecs(),
+                plan.port(),
+                plan.tlsPort() == 0 ? "" : ", TLS " + plan.tlsPort(),
+                config.relayPorts().first(),
+                config.relayPorts().last());
+        return relay;
+    }
+
+    /**
+     * Moves a running relay to the addresses in {@code now}, and returns the number of allocations that ended as a
+     * result.
+     */
+    int move(NodeRelay running, TurnState now) throws ConsoleException {
+        RelayPlan plan = plan(now);
+        check(plan, running.plan());
+        return await(running.move(plan));
+    }
+
+    /**
+     * Checks that all ports are free. The exception names the process that holds a port.
+     *
+     * @param ours the plan of the running relay, whose ports are excluded; null if none is running
+     */
+    public static void check(RelayPlan plan, @Nullable RelayPlan ours) throws ConsoleException {
+        List<PortCheck.Port> ports = ports(plan);
+        if (ours != null) {
+            ports.removeAll(ports(ours));
+        }
+        PortCheck.check(ports);
+        PortCheck.checkDatagrams(ports);
+    }
+
+    private static List<PortCheck.Port> ports(RelayPlan plan) {
+        List<PortCheck.Port> ports = new ArrayList<>();
+        for (InetAddress address : plan.listen()) {
+            ports.add(new PortCheck.Port("TURN", address, plan.port(), "trestle.turn.port"));
+            if (plan.tlsPort() != 0 && plan.tlsPort() != plan.port()) {
+                ports.add(new PortCheck.Port("TURN over TLS", address, plan.tlsPort(), "trestle.turn.tls-port"));
+            }
+        }
+        return ports;
+    }
+
+    /** Waits for the relay. The calling thread must be allowed to block. */
+    static <T> T await(CompletionStage<T> stage) throws ConsoleException {
+        return await(stage, TIMEOUT);
+    }
+
+    private static <T> T await(CompletionStage<T> stage, Duration timeout) throws ConsoleException {
+        return Await.local(
+                stage, timeout, "the relay did not answer within " + timeout.toSeconds() + " s; type \"turn restart\"");
+    }
+
+    /** Like {@link #await}, but undoes a result that arrives after the timeout, so that its ports are not leaked. */
+    static <T> T awaitOrUndo(CompletionStage<T> stage, Duration timeout, Consumer<T> undo) throws ConsoleException {
+        try {
+            return await(stage, timeout);
+        } catch (ConsoleException late) {
+            stage.thenAccept(undo);
+            throw late;
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package org.trestle.node.turn;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.config.HostName;
+
+/**
+ * Finds the name in the relay's certificate that resolves to this node's relay. TLS clients need a name, and several
+ * nodes may share a certificate that lists all of their names. The lookup is repeated periodically on a dedicated
+ * thread.
+ */
+public final class RelayNameFinder implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(RelayNameFinder.class);
+    private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(5);
+
+    /**
+     * The maximum number of names to try, which exceeds that of typical server certificates. Each name costs a DNS
+     * query.
+     */
+    private static final int MAX_NAMES = 32;
+
+    private final Supplier<List<String>> names;
+    private final Supplier<@Nullable RelayPlan> plan;
+    private final Resolver resolver;
+    private final Timers timers;
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
+        Thread made = new Thread(task, "turn-name");
+        made.setDaemon(true);
+        return made;
+    });
+    private volatile String found = "";
+
+    /** Resolves a name. May block. */
+    @FunctionalInterface
+    public interface Resolver {
+        InetAddress[] addresses(String name) throws UnknownHostException;
+    }
+
+    /**
+     * @param names supplies the current names of the certificate
+     * @param plan supplies the plan of the running relay, or null while none is running
+     */
+    public RelayNameFinder(
+            Supplier<List<String>> names, Supplier<@Nullable RelayPlan> plan, Resolver resolver, Timers timers) {
+        this.names = names;
+        this.plan = plan;
+        this.resolver = resolver;
+        this.timers = timers;
+    }
+
+    /** Starts a lookup now and repeats it periodically. */
+    public void begin() {
+        refresh();
+        timers.after(REFRESH_INTERVAL, () -> {
+            if (!thread.isShutdown()) {
+                begin();
+            }
+        });
+    }
+
+    /** Starts a lookup now, because the certificate or the relay's address has changed. */
+    public void refresh() {
+        try {
+            thread.execute(this::search);
+        } catch (RejectedExecutionException stopping) {
+            log.debug("the relay's name is not looked up while the node stops");
+        }
+    }
+
+    /** Returns a name in the certificate that resolves to this relay, or an empty string if none is known. */
+    public String found() {
+        return found;
+    }
+
+    private void search() {
+        RelayPlan where = plan.get();
+        if (where == null) {
+            return;
+        }
+        String now = search(where, names.get(), resolver);
+        if (!now.equals(found)) {
+            log.info("advertising {} to clients for TURN over TLS", now.isEmpty() ? "the relay's address" : now);
+            found = now;
+        }
+    }
+
+    /** Returns the first of {@code names} that resolves to a relay with this plan, or an empty string. */
+    static String search(RelayPlan where, List<String> names, Resolver resolver) {
+        Set<InetAddress> ours = new HashSet<>(where.listen());
+        ours.add(where.advertisedAddress());
+        return names.stream()
+                .limit(MAX_NAMES)
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .filter(name -> HostName.problem(name) == null)
+                .filter(name -> where.advertisedAddress().isLoopbackAddress() || !name.equals("localhost"))
+                .filter(name -> resolvesTo(ours, name, resolver))
+                .findFirst()
+                .orElse("");
+    }
+
+    private static boolean resolvesTo(Set<InetAddress> ours, String name, Resolver resolver) {
+        try {
+            // Hosts often map their own name to a loopback address in /etc/hosts.
+            return Arrays.stream(resolver.addresses(name))
+                    .anyMatch(address -> ours.contains(address) || address.isLoopbackAddress());
+        } catch (UnknownHostException nowhere) {
+            log.debug("{} does not resolve", name);
+            return false;
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

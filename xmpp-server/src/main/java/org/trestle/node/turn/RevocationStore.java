@@ -1,0 +1,87 @@
+package org.trestle.node.turn;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.turn.credentials.Revocation;
+import org.trestle.turn.credentials.SharedKey;
+
+/**
+ * Stores the revocations of users. A single counter gives each revocation a unique generation. Adding a key also writes
+ * this counter, so a revocation always knows the key that was newest at its time. A row is deleted when the last key
+ * that it covers is retired, because no credential from before the revocation can be valid after that.
+ */
+final class RevocationStore {
+    static final String TABLE = ".turn-revoked";
+
+    /** The maximum number of revoked users. Every node keeps all of them in memory. */
+    static final int MAX_REVOCATIONS = 10_000;
+
+    /** The maximum number of rows that one change deletes, so that it fits into one log entry. */
+    private static final int MAX_DELETES_PER_CHANGE = 500;
+
+    private static final String COUNTER = ".turn-revocations";
+    private static final String LAST = "last";
+
+    private final Tables tables;
+
+    RevocationStore(Tables tables) {
+        this.tables = tables;
+    }
+
+    Map<String, Revocation> all() {
+        Map<String, Revocation> all = new HashMap<>();
+        for (Row row : tables.rows(TABLE)) {
+            Revocation revocation = TurnRows.revocation(row);
+            if (revocation != null) {
+                all.put(row.key(), revocation);
+            }
+        }
+        return all;
+    }
+
+    boolean full(String name) {
+        return tables.get(TABLE, name) == null && tables.rows(TABLE).size() >= MAX_REVOCATIONS;
+    }
+
+    /**
+     * Adds a revocation of {@code name} that covers all keys up to the newest of {@code keys}, which must be the
+     * complete current set.
+     */
+    void add(Change.Builder change, String name, Collection<SharedKey> keys) {
+        long generation = count(change, 1);
+        int newest = keys.stream().mapToInt(SharedKey::epoch).max().orElse(0);
+        change.put(TABLE, name, TurnRows.encode(new Revocation(generation, newest)));
+    }
+
+    /** Makes {@code change} conflict with any concurrent revocation. */
+    void touch(Change.Builder change) {
+        count(change, 0);
+    }
+
+    private long count(Change.Builder change, int more) {
+        Row before = tables.get(COUNTER, LAST);
+        long count = TurnRows.number(before) + more;
+        change.put(COUNTER, LAST, TurnRows.encode(count), before == null ? Change.ABSENT : before.version());
+        return count;
+    }
+
+    /** Deletes the revocations that are obsolete given the complete set {@code keys}, except that of {@code kept}. */
+    void drop(Change.Builder change, Collection<SharedKey> keys, String kept) {
+        int oldest = keys.stream()
+                .filter(SharedKey::valid)
+                .mapToInt(SharedKey::epoch)
+                .min()
+                .orElse(0);
+        int dropped = 0;
+        for (Row row : tables.rows(TABLE)) {
+            Revocation revocation = row.key().equals(kept) ? null : TurnRows.revocation(row);
+            if (revocation != null && revocation.upToEpoch() < oldest && dropped++ < MAX_DELETES_PER_CHANGE) {
+                change.delete(TABLE, row.key(), row.version());
+            }
+        }
+    }
+}

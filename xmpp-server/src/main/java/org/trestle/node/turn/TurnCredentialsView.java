@@ -1,0 +1,98 @@
+package org.trestle.node.turn;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Schema;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.Revocation;
+import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.StaticUser;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** The output of {@code turn credentials list}. */
+record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifetime, boolean secrets) {
+
+    /** One listed item, and whether its secret is shown. */
+    private record Item<T>(T what, boolean secret) {
+        @Nullable
+        String secret(Function<T, String> of) {
+            return secret ? of.apply(what) : null;
+        }
+    }
+
+    private static final Fields<Item<StaticUser>> USER = Fields.<Item<StaticUser>>of()
+            .with("name", Schema.TEXT, one -> one.what().name())
+            .optional("password", Schema.TEXT, one -> one.secret(StaticUser::password));
+
+    private static final Fields<Item<SharedKey>> KEY = Fields.<Item<SharedKey>>of()
+            .with("epoch", Schema.NUMBER, one -> one.what().epoch())
+            .with("valid", Schema.FLAG, one -> one.what().valid())
+            .with("made", Schema.TEXT, one -> one.what().created())
+            .optional("secret", Schema.TEXT, one -> one.secret(SharedKey::secret));
+
+    private static final Fields<Map.Entry<String, Revocation>> REVOKED = Fields.<Map.Entry<String, Revocation>>of()
+            .with("name", Schema.TEXT, Map.Entry::getKey)
+            .with("generation", Schema.NUMBER, revoked -> revoked.getValue().generation())
+            .with("upToEpoch", Schema.NUMBER, revoked -> revoked.getValue().upToEpoch());
+
+    static final Fields<TurnCredentialsView> FIELDS = Fields.<TurnCredentialsView>of()
+            .with("realm", Schema.TEXT, TurnCredentialsView::realm)
+            .with("lifetimeSeconds", Schema.NUMBER, all -> all.lifetime().toSeconds())
+            .with("users", Schema.list(USER), all -> all.each(all.users()))
+            .with("keys", Schema.list(KEY), all -> all.each(all.book().keys()))
+            .with(
+                    "revoked",
+                    Schema.list(REVOKED),
+                    all -> new TreeMap<>(all.book().revoked()).entrySet())
+            .withText(TurnCredentialsView::text);
+
+    private List<StaticUser> users() {
+        return book.users().values().stream()
+                .sorted(Comparator.comparing(StaticUser::name))
+                .toList();
+    }
+
+    private <T> List<Item<T>> each(Collection<T> all) {
+        return all.stream().map(one -> new Item<>(one, secrets)).toList();
+    }
+
+    private String text() {
+        StringBuilder text = new StringBuilder();
+        text.append("Realm: ").append(realm).append('\n');
+        text.append("Users:").append(book.users().isEmpty() ? " none\n" : "\n");
+        users().forEach(user -> text.append("  ")
+                .append(TerminalEscaper.of(user.name()))
+                .append(secrets ? "  " + user.password() : "")
+                .append('\n'));
+        text.append("Keys of time-limited credentials (")
+                .append(lifetime.toMinutes())
+                .append(" minutes):");
+        text.append(book.keys().isEmpty() ? " none\n" : "\n");
+        book.keys()
+                .forEach(key -> text.append("  epoch ")
+                        .append(key.epoch())
+                        .append("  ")
+                        .append(key.valid() ? "valid" : "retired " + key.retired())
+                        .append(", created ")
+                        .append(key.created())
+                        .append(secrets ? "  " + key.secret() : "")
+                        .append('\n'));
+        text.append(book.revoked().isEmpty() ? "" : "Revoked:\n");
+        new TreeMap<>(book.revoked())
+                .forEach((name, revocation) -> text.append("  ")
+                        .append(TerminalEscaper.of(name))
+                        .append("  generation ")
+                        .append(revocation.generation())
+                        .append(", keys up to epoch ")
+                        .append(revocation.upToEpoch())
+                        .append('\n'));
+        return text.toString();
+    }
+}

@@ -1,0 +1,37 @@
+package org.trestle.node.turn;
+
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.settings.TurnState;
+import org.trestle.node.shell.ConsoleException;
+
+/** Applies changes to the settings of this node's relay. */
+final class TurnReconfigurer {
+    private final Cluster cluster;
+    private final TurnControl turn;
+
+    TurnReconfigurer(Cluster cluster, TurnControl turn) {
+        this.cluster = cluster;
+        this.turn = turn;
+    }
+
+    /** Returns the current settings. */
+    TurnState now() {
+        return turn.state();
+    }
+
+    /**
+     * Reconfigures the relay while it keeps running. Returns a message about the allocations that nevertheless ended,
+     * or an empty string if none did.
+     */
+    String apply(TurnState after) throws ConsoleException {
+        if (after.equals(now()) && turn.status().running()) {
+            return "";
+        }
+        int before = turn.endedByMoves();
+        turn.change(after);
+        Await.appliedEverywhere(cluster);
+        int ended = turn.endedByMoves() - before;
+        return ended == 0 ? "" : "; that ended " + ended + " allocations, whose clients used a previous address";
+    }
+}

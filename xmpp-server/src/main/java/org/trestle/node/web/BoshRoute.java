@@ -1,0 +1,69 @@
+package org.trestle.node.web;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.xmpp.stream.WebStreams;
+
+/**
+ * Serves BOSH at {@code /http-bind} (XEP-0124, XEP-0206).
+ *
+ * @param streams supplies null while the XMPP service is not running
+ * @param unauthenticated the maximum element size before authentication, in bytes
+ * @param stanza the maximum element size after authentication, in bytes
+ */
+public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) implements HttpRoute {
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(WebStreams.BOSH) || path.equals(WebStreams.BOSH + '/');
+    }
+
+    @Override
+    public int maxBodyBytes() {
+        return 2 * stanza;
+    }
+
+    @Override
+    public int maxUnauthenticatedBytes() {
+        return 2 * unauthenticated;
+    }
+
+    @Override
+    public boolean isAuthenticated(byte[] content) {
+        WebStreams now = streams.get();
+        return now != null && now.isAuthenticated(content);
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (!request.method().equals("POST")) {
+            return HttpRoute.now(HttpAnswer.of(
+                    HttpResponseStatus.OK,
+                    "text/plain; charset=utf-8",
+                    "This is the BOSH endpoint for XMPP clients (XEP-0124). Use POST.\n"));
+        }
+        WebStreams now = streams.get();
+        return now == null || now.refuses(request.content())
+                ? HttpRoute.now(HttpAnswer.refusal(
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        "this node is not accepting connections; try another node"))
+                : now.bosh(request.content(), XmppWebSocketRoute.client(request), request.disconnected())
+                        .handle((body, overloaded) -> overloaded == null
+                                ? HttpAnswer.of(status(request, body), "text/xml; charset=utf-8", body)
+                                : HttpAnswer.refusal(
+                                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                                        "this node is overloaded; retry later or use another node"));
+    }
+
+    /** A proxy can ask for 404, the legacy form of {@code item-not-found} (XEP-0124 17.1), in order to try the next node. */
+    private static HttpResponseStatus status(HttpRequest request, byte[] body) {
+        return "404".equals(request.header("trestle-unknown-session")) && WebStreams.isUnknownSession(body)
+                ? HttpResponseStatus.NOT_FOUND
+                : HttpResponseStatus.OK;
+    }
+}

@@ -1,0 +1,36 @@
+package org.trestle.node.web;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.URI;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.xmpp.feature.hostmeta.HostMeta;
+import org.trestle.xmpp.feature.hostmeta.HostMeta.Link;
+import org.trestle.xmpp.feature.hostmeta.HostMeta.Relation;
+import org.trestle.xmpp.stream.WebStreams;
+
+/**
+ * Serves {@code /.well-known/host-meta} in XML and JSON (XEP-0156). The links point to the host that the client
+ * requested.
+ */
+final class HostMetaRoute implements HttpRoute {
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(HostMeta.XRD_PATH) || path.equals(HostMeta.JRD_PATH);
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        HostMeta document = new HostMeta(List.of(
+                new Link(Relation.WEBSOCKET, URI.create("wss://" + request.host() + WebStreams.WEB_SOCKET)),
+                new Link(Relation.BOSH, URI.create("https://" + request.host() + WebStreams.BOSH))));
+        return HttpRoute.now(
+                request.path().equals(HostMeta.JRD_PATH)
+                        ? HttpAnswer.of(HttpResponseStatus.OK, HostMeta.JRD_TYPE, document.jrd())
+                        : HttpAnswer.of(HttpResponseStatus.OK, HostMeta.XRD_TYPE, document.xrd()));
+    }
+}

@@ -1,0 +1,54 @@
+package org.trestle.node.web;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.InetAddress;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.web.login.AdminAuthenticator;
+
+/**
+ * Serves all metrics of the node at {@code /metrics} in the Prometheus text format. Access is limited to this host, the
+ * configured monitoring networks and administrators.
+ */
+final class MetricsRoute implements HttpRoute {
+    private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+    private final PrometheusMeterRegistry registry;
+    private final Predicate<InetAddress> monitors;
+    private final AdminAuthenticator administrators;
+
+    MetricsRoute(PrometheusMeterRegistry registry, Predicate<InetAddress> monitors, AdminAuthenticator administrators) {
+        this.registry = registry;
+        this.monitors = monitors;
+        this.administrators = administrators;
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals("/metrics");
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        InetAddress client = request.client().getAddress();
+        return client.isLoopbackAddress() || monitors.test(client)
+                ? HttpRoute.now(scrape())
+                : administrators.authorize(
+                        request,
+                        ConsoleCommand.Permission.LOOK,
+                        "to read the metrics, log in as an administrator or add your address, "
+                                + client.getHostAddress() + ", to trestle.web.monitors in the node's configuration",
+                        caller -> HttpRoute.now(scrape()));
+    }
+
+    private HttpAnswer scrape() {
+        return HttpAnswer.of(HttpResponseStatus.OK, CONTENT_TYPE, registry.scrape())
+                .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
+    }
+}

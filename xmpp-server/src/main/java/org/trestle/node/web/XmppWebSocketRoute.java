@@ -1,0 +1,61 @@
+package org.trestle.node.web;
+
+import io.netty.channel.ChannelHandler;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.xmpp.stream.WebClient;
+import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.WebStreams;
+
+/** Serves XMPP over WebSocket at {@code /xmpp-websocket} (RFC 7395). */
+public final class XmppWebSocketRoute implements HttpRoute {
+    private final WebSocket socket;
+
+    /**
+     * The WebSocket message limit exceeds the element limit, so that an oversized element gets a stream error.
+     *
+     * @param streams supplies null while the XMPP service is not running
+     * @param unauthenticated the maximum element size before authentication, in bytes
+     * @param stanza the maximum element size after authentication, in bytes
+     */
+    public XmppWebSocketRoute(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) {
+        this.socket = new WebSocket("xmpp", 2 * unauthenticated, 2 * stanza, (request, link) -> {
+            WebStreams now = streams.get();
+            ChannelHandler frames =
+                    now == null ? null : now.webSocket(link.channel(), client(request), link::authenticated);
+            if (frames != null) {
+                // XMPP limits the connection from here on, by the client's address instead of that of a proxy.
+                link.ticket().authenticated();
+            }
+            return frames;
+        });
+    }
+
+    static WebClient client(HttpRequest request) {
+        return new WebClient(request.client(), request.secure(), request.host(), WebQuery.of(request::parameter));
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(WebStreams.WEB_SOCKET);
+    }
+
+    @Override
+    public WebSocket webSocket() {
+        return socket;
+    }
+
+    /** Answers plain requests, which some clients send periodically as a keepalive. */
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        return HttpRoute.now(HttpAnswer.of(
+                HttpResponseStatus.OK,
+                "text/plain; charset=utf-8",
+                "This is the WebSocket endpoint for XMPP clients (RFC 7395).\n"));
+    }
+}

@@ -1,0 +1,33 @@
+package org.trestle.node.web.api;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.web.body.JsonResponses;
+import org.trestle.node.web.body.JsonRoute;
+import org.trestle.node.web.body.LazyDocument;
+
+/** Serves {@code /api/openapi.json}. It needs no authentication because it is identical on all nodes of a release. */
+public final class OpenApiRoute implements JsonRoute {
+    private final LazyDocument<String> document;
+
+    public OpenApiRoute(List<ConsoleCommand<?>> verbs) {
+        this.document = new LazyDocument<>(() -> OpenApiWriter.of(verbs));
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals("/api/openapi.json");
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        return request.method().equals("GET") || request.method().equals("HEAD")
+                ? document.get().thenApply(json -> JsonResponses.of(HttpResponseStatus.OK, json))
+                : HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+    }
+}

@@ -1,0 +1,38 @@
+package org.trestle.node.web.join;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.trestle.auth.attempts.AttemptLimits;
+import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginRateLimiter;
+
+/**
+ * Rate limits join requests per address. The limits make guessing slow but let a whole office join at once.
+ * Thread-safe.
+ */
+final class JoinRateLimiter {
+    /** The limit per address for requests with a wrong call ID or passcode. */
+    static final FailureRate FAILED_PER_ADDRESS = new FailureRate(20, Duration.ofSeconds(30));
+
+    /** The limit per address for all requests, including successful ones, each of which creates an account. */
+    static final FailureRate TOTAL_PER_ADDRESS = new FailureRate(200, Duration.ofSeconds(10));
+
+    private static final int MAX_TRACKED_ADDRESSES = 50_000;
+
+    private final LoginRateLimiter attempts;
+
+    JoinRateLimiter(LongSupplier nanoTime) {
+        // There is no global limit, so that requests from other addresses cannot lock a guest out.
+        FailureRate unlimited = new FailureRate(Integer.MAX_VALUE, Duration.ofNanos(1));
+        this.attempts = new LoginRateLimiter(
+                new AttemptLimits(FAILED_PER_ADDRESS, TOTAL_PER_ADDRESS, unlimited, MAX_TRACKED_ADDRESSES), nanoTime);
+    }
+
+    /**
+     * Starts an attempt from an address. {@code take} counts the attempt and returns whether it is within the limit.
+     */
+    LoginRateLimiter.Attempt begin(InetAddress peer) {
+        return attempts.begin(peer);
+    }
+}

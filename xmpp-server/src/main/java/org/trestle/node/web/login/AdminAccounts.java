@@ -1,0 +1,36 @@
+package org.trestle.node.web.login;
+
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.ScramKeys;
+
+/**
+ * Looks up the accounts with administrative access: XMPP users who are administrators, and operator accounts.
+ *
+ * @param passwords the credentials of both kinds of account
+ */
+public record AdminAccounts(Accounts accounts, Operators operators, Credentials passwords) {
+
+    /** Returns the caller for an account, or null if the account has no administrative access. */
+    @Nullable
+    AdminPrincipal find(String account) {
+        if (account.indexOf('@') >= 0) {
+            return accounts.isAdmin(account) ? new AdminPrincipal(account, Operator.Role.ADMIN) : null;
+        }
+        Operator operator = operators.find(account);
+        return operator == null ? null : new AdminPrincipal(operator.name(), operator.role());
+    }
+
+    /**
+     * Returns a value that changes whenever the password is changed or the account is recreated, because each generates
+     * a new salt.
+     */
+    String passwordVersion(String account) {
+        ScramKeys keys = passwords.keys(account);
+        return keys == null ? "" : HexFormat.of().formatHex(keys.sha256().salt());
+    }
+}

@@ -1,0 +1,28 @@
+package org.trestle.node.web.login;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.Set;
+import org.trestle.net.http.HttpRequest;
+
+/** Detects cross-site request forgery (CSRF). */
+final class CsrfGuard {
+    /**
+     * Trestle's pages send this header with the value 1. A page from another origin would need CORS permission, which
+     * is never granted.
+     */
+    static final String CSRF_HEADER = "x-trestle";
+
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD");
+
+    private CsrfGuard() {}
+
+    /** @param cookieAuthenticated whether the browser attached the credentials automatically, as it does with cookies */
+    static boolean isCrossSite(HttpRequest request, boolean cookieAuthenticated) {
+        if (SAFE_METHODS.contains(request.method()) || "1".equals(request.header(CSRF_HEADER))) {
+            return false;
+        }
+        String origin = request.header(HttpHeaderNames.ORIGIN);
+        String own = (request.secure() ? "https://" : "http://") + request.host();
+        return origin == null ? cookieAuthenticated : !origin.equalsIgnoreCase(own);
+    }
+}

@@ -1,0 +1,79 @@
+package org.trestle.node.web.pages;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.web.body.LazyDocument;
+import org.trestle.node.web.join.FailoverHosts;
+
+/** Serves the web pages and their assets. */
+public final class PageRoute implements HttpRoute {
+    private static final String JOIN = "/join";
+    private static final Pattern CALL = Pattern.compile(JOIN + "/[^/]{0,100}");
+    private static final String COMMANDS = "/commands.json";
+
+    private final PageFiles files;
+    private final LazyDocument<PageFile> commands;
+    private final FailoverHosts others;
+
+    /**
+     * @param commands the console commands, which the pages can also run
+     * @param others the nodes to which calls fail over
+     */
+    public PageRoute(PageFiles files, List<ConsoleCommand<?>> commands, FailoverHosts others) {
+        this.others = others;
+        this.files = files;
+        this.commands = new LazyDocument<>(() -> new PageFile(
+                COMMANDS, new CommandDispatcher(commands).helpJson().getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Returns all paths that this route serves. */
+    public List<String> paths() {
+        return Stream.concat(files.paths().stream(), Stream.of(COMMANDS))
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(COMMANDS) || files.at(page(path)) != null;
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
+            return HttpRoute.now(
+                    HttpAnswer.refusal(HttpResponseStatus.METHOD_NOT_ALLOWED, "pages support only GET and HEAD")
+                            .with(HttpHeaderNames.ALLOW, "GET, HEAD"));
+        }
+        String page = page(request.path());
+        if (page.equals(COMMANDS)) {
+            return commands.get().thenApply(made -> made.answer(request));
+        }
+        PageFile file = files.at(page);
+        if (file == null) {
+            throw new IllegalArgumentException(request.path() + " is not a page");
+        }
+        if (!page.equals(JOIN)) {
+            return HttpRoute.now(file.answer(request));
+        }
+        String scheme = request.secure() ? "wss://" : "ws://";
+        return HttpRoute.now(file.answer(
+                request,
+                others.seenFrom(request).stream().map(host -> scheme + host).toList()));
+    }
+
+    /** Maps a path to its file. All calls share one page, whose script reads the call ID from the URL. */
+    private static String page(String path) {
+        return CALL.matcher(path).matches() ? JOIN : path;
+    }
+}

@@ -1,0 +1,101 @@
+package org.trestle.node.web.pages;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.turn.ClusterRelays;
+import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.web.body.JsonResponses;
+import org.trestle.node.web.body.JsonRoute;
+import org.trestle.node.web.login.AdminAuthenticator;
+import org.trestle.xmpp.feature.ExternalServices;
+
+/**
+ * Serves {@code /api/relays}: the URLs of every relay for each transport, and a short-lived credential for the relay
+ * check.
+ */
+public final class RelayCheckRoute implements JsonRoute {
+    private static final Duration LIFETIME = Duration.ofMinutes(5);
+    /** The user name that appears in the relays' statistics and refusals. */
+    private static final String USER_NAME = "relay-check";
+
+    private final ClusterRelays relays;
+    private final AdminAuthenticator administrators;
+    private final boolean open;
+
+    /** @param open whether the route is available without a login */
+    public RelayCheckRoute(ClusterRelays relays, AdminAuthenticator administrators, boolean open) {
+        this.relays = relays;
+        this.administrators = administrators;
+        this.open = open;
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals("/api/relays");
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (!request.method().equals("GET")) {
+            return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+        }
+        return open
+                ? HttpRoute.now(listRelays(request))
+                : administrators.authorize(
+                        request, ConsoleCommand.Permission.LOOK, caller -> HttpRoute.now(listRelays(request)));
+    }
+
+    private HttpAnswer listRelays(HttpRequest request) {
+        ExternalServices.Login login = relays.login(USER_NAME, LIFETIME);
+        if (login == null) {
+            return JsonResponses.error(
+                    HttpResponseStatus.SERVICE_UNAVAILABLE,
+                    "cannot issue credentials for the relays; allow them with \"turn "
+                            + "short_term_credentials_mode enable\"");
+        }
+        return JsonResponses.of(HttpResponseStatus.OK, json -> {
+            json.writeStringField("address", request.client().getHostString());
+            json.writeStringField("username", login.username());
+            json.writeStringField("credential", login.password());
+            json.writeArrayFieldStart("relays");
+            for (ClusterRelays.KnownRelay known : relays.all()) {
+                // Relays on nodes that are down are included, so that the check reports them as unreachable.
+                relay(json, known.relay());
+            }
+            json.writeEndArray();
+        });
+    }
+
+    private static void relay(JsonGenerator json, RelayAnnouncement relay) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("host", relay.host());
+        json.writeArrayFieldStart("ways");
+        writeUrl(json, "udp", "turn", relay.host(), relay.port());
+        writeUrl(json, "tcp", "turn", relay.host(), relay.port());
+        writeUrl(json, "tls", "turns", relay.hostForTls(), relay.tlsPort());
+        writeUrl(json, "tls", "turns", relay.hostForTls(), relay.sharedPort());
+        json.writeEndArray();
+        json.writeEndObject();
+    }
+
+    private static void writeUrl(JsonGenerator json, String kind, String scheme, String host, int port)
+            throws IOException {
+        if (port == 0) {
+            return;
+        }
+        String urlHost = host.contains(":") ? "[" + host + "]" : host;
+        json.writeStartObject();
+        json.writeStringField("kind", kind);
+        json.writeNumberField("port", port);
+        json.writeStringField(
+                "url", scheme + ":" + urlHost + ":" + port + "?transport=" + (kind.equals("udp") ? "udp" : "tcp"));
+        json.writeEndObject();
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.node.web.v1;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.node.alarms.Alarm;
+import org.trestle.node.alarms.AlarmCollector;
+import org.trestle.node.alarms.AlarmCollector.ReportedAlarm;
+import org.trestle.node.alarms.AlarmTracker.ActiveAlarm;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.TerminalEscaper;
+import org.trestle.xmpp.xml.Element;
+
+/** The {@code system/alarms} resource, which lists the alarms of all nodes. */
+final class AlarmsResource implements ApiV1Route.Resource {
+    private final AlarmCollector alarms;
+
+    AlarmsResource(AlarmCollector alarms) {
+        this.alarms = alarms;
+    }
+
+    @Override
+    public HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        if (!request.method().equals("GET")) {
+            throw ApiV1Route.wrongMethod(request);
+        }
+        return XmlResponses.answer(
+                HttpResponseStatus.OK,
+                request.list(
+                        "alarms", alarms.now(), seen -> seen.active().alarm().type(), AlarmsResource::element));
+    }
+
+    private static Element element(ReportedAlarm seen) {
+        ActiveAlarm active = seen.active();
+        Alarm alarm = active.alarm();
+        Element.Builder element = XmlResponses.of("alarm")
+                .attribute("id", active.id())
+                .child("type", alarm.type())
+                .child("activeTimeSeconds", Long.toString(active.age().toSeconds()))
+                .child("failureReason", alarm.reason());
+        if (alarm.type().equals(Alarm.RELAY_UNAVAILABLE)) {
+            element.child("turnServer", alarm.about());
+        }
+        if (!seen.node().isEmpty()) {
+            element.child("node", TerminalEscaper.of(seen.node()));
+        }
+        return element.child("description", TerminalEscaper.of(seen.description()))
+                .child("cure", TerminalEscaper.of(alarm.remedy()))
+                .build();
+    }
+}

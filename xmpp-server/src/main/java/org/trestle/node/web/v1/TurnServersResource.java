@@ -1,0 +1,172 @@
+package org.trestle.node.web.v1;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.node.console.Await;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.external.ExternalTurnServer;
+import org.trestle.node.turn.external.ExternalTurnServer.Field;
+import org.trestle.node.turn.external.ExternalTurnServerStatus;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.turn.stun.TransportAddress;
+import org.trestle.xmpp.xml.Element;
+
+/** The {@code turnServers} resource, which manages external TURN servers. */
+final class TurnServersResource implements ApiV1Route.Resource {
+    static final String NAME = "turnServers";
+
+    private final ExternalTurnServerStore relays;
+    private final Supplier<Instant> clock;
+
+    TurnServersResource(ExternalTurnServerStore relays, Supplier<Instant> clock) {
+        this.relays = relays;
+        this.clock = clock;
+    }
+
+    @Override
+    public HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        List<String> path = request.path();
+        if (path.size() == 1) {
+            return switch (request.method()) {
+                case "GET" -> list(request);
+                case "POST" -> create(request);
+                default -> throw ApiV1Route.wrongMethod(request);
+            };
+        }
+        ExternalTurnServer relay = relays.find(path.get(1));
+        if (relay == null
+                || path.size() > 3
+                || (path.size() == 3 && !path.get(2).equals("status"))) {
+            throw ApiV1Exception.unrecognized();
+        }
+        if (path.size() == 3) {
+            if (!request.method().equals("GET")) {
+                throw ApiV1Route.wrongMethod(request);
+            }
+            return XmlResponses.answer(HttpResponseStatus.OK, status(relay));
+        }
+        return switch (request.method()) {
+            case "GET" -> XmlResponses.answer(HttpResponseStatus.OK, details(relay));
+            case "PUT" -> {
+                Map<Field, String> changes = fields(request);
+                Map<Field, String> after = new EnumMap<>(Field.class);
+                after.putAll(relay.values());
+                after.putAll(changes);
+                requireAddress(after);
+                done(relays.change(relay.id(), changes));
+                yield XmlResponses.done();
+            }
+            case "DELETE" -> {
+                done(relays.delete(relay.id()));
+                yield XmlResponses.done();
+            }
+            default -> throw ApiV1Route.wrongMethod(request);
+        };
+    }
+
+    private static <T> T done(CompletionStage<T> change) throws ConsoleException {
+        return Await.done(change, Duration.ofSeconds(30));
+    }
+
+    private HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+        return XmlResponses.answer(
+                HttpResponseStatus.OK,
+                request.list(
+                        NAME,
+                        relays.list(),
+                        relay -> relay.value(Field.SERVER_ADDRESS) + " " + relay.value(Field.CLIENT_ADDRESS),
+                        relay -> addresses(relay).build()));
+    }
+
+    private HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        Map<Field, String> values = fields(request);
+        values.values().removeIf(String::isEmpty);
+        requireAddress(values);
+        ExternalTurnServer relay = done(relays.add(values));
+        return XmlResponses.done().with("Location", ApiV1Route.PREFIX + NAME + "/" + relay.id());
+    }
+
+    /** Requires at least one of the two addresses, since each is the default for the other. */
+    private static void requireAddress(Map<Field, String> values) throws ApiV1Exception {
+        if (values.getOrDefault(Field.SERVER_ADDRESS, "").isEmpty()
+                && values.getOrDefault(Field.CLIENT_ADDRESS, "").isEmpty()) {
+            throw ApiV1Exception.parameter(
+                    Field.SERVER_ADDRESS.apiName(),
+                    "valueMissing",
+                    "a TURN server needs an address, such as turn.example.com");
+        }
+    }
+
+    private static Map<Field, String> fields(ApiV1Request request) throws ApiV1Exception {
+        Map<Field, String> fields = new EnumMap<>(Field.class);
+        for (Map.Entry<String, String> given : request.form().entrySet()) {
+            Field field = Field.of(given.getKey());
+            if (field == null) {
+                throw ApiV1Exception.parameter(
+                        given.getKey(), "unrecognizedParameter", "a TURN server has no such field");
+            }
+            if (!given.getValue().isEmpty() && !field.allows(given.getValue())) {
+                throw ApiV1Exception.parameter(
+                        field.apiName(), "valueInvalid", "the value is not valid for this field");
+            }
+            fields.put(field, given.getValue());
+        }
+        return fields;
+    }
+
+    private static Element.Builder addresses(ExternalTurnServer relay) {
+        return XmlResponses.of("turnServer")
+                .attribute("id", relay.id())
+                .child(Field.SERVER_ADDRESS.apiName(), relay.value(Field.SERVER_ADDRESS))
+                .child(Field.CLIENT_ADDRESS.apiName(), relay.value(Field.CLIENT_ADDRESS));
+    }
+
+    private static Element.Builder details(ExternalTurnServer relay) {
+        Element.Builder element = addresses(relay);
+        for (Field field : Field.values()) {
+            String value = switch (field) {
+                case SERVER_ADDRESS, CLIENT_ADDRESS, PASSWORD, SHARED_SECRET -> "";
+                case REGISTRATIONS -> relay.values().getOrDefault(field, "0");
+                case TYPE -> relay.type();
+                default -> relay.value(field);
+            };
+            if (!value.isEmpty()) {
+                element.child(field.apiName(), value);
+            }
+        }
+        return element;
+    }
+
+    private Element.Builder status(ExternalTurnServer relay) {
+        ExternalTurnServerStatus condition = relays.condition(relay, clock.get());
+        Element.Builder element =
+                XmlResponses.of("turnServer").child("status", condition.status().apiName());
+        condition.hosts().forEach(host -> element.child(host(host)));
+        return element;
+    }
+
+    private static Element host(ExternalTurnServerStatus.Host host) {
+        InetSocketAddress address = host.address();
+        Element.Builder element = XmlResponses.of("host")
+                .child("address", address.getAddress().getHostAddress())
+                .child("portNumber", Integer.toString(address.getPort()))
+                .child("reachable", Boolean.toString(host.found().answered()));
+        if (host.found().answered()) {
+            element.child("roundTripTimeMs", Long.toString(host.found().roundTripMillis()));
+        }
+        TransportAddress mapped = host.found().mapped();
+        if (mapped != null) {
+            element.child("mappedAddress", mapped.ip().getHostAddress())
+                    .child("mappedPortNumber", Integer.toString(mapped.port()));
+        }
+        return element.build();
+    }
+}

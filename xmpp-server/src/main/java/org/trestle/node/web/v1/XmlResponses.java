@@ -1,0 +1,47 @@
+package org.trestle.node.web.v1;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/** Builds XML responses. */
+final class XmlResponses {
+    private static final String HEAD = "<?xml version=\"1.0\"?>\n";
+
+    private XmlResponses() {}
+
+    static Element.Builder of(String name) {
+        return Element.of(name, "");
+    }
+
+    static HttpAnswer answer(HttpResponseStatus status, Element.Builder root) {
+        return HttpAnswer.of(status, "text/xml; charset=utf-8", HEAD + text(root.build()))
+                .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
+    }
+
+    static HttpAnswer done() {
+        return HttpAnswer.of(HttpResponseStatus.OK, "text/xml; charset=utf-8", "")
+                .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
+    }
+
+    /**
+     * Serializes an element. Attribute values use double quotes because scripts extract them with regular expressions.
+     */
+    private static String text(Element element) {
+        StringBuilder text = new StringBuilder("<").append(element.name());
+        element.attributes()
+                .forEach(attribute -> text.append(' ')
+                        .append(attribute.name())
+                        .append("=\"")
+                        .append(XmlWriter.doubleQuotable(attribute.value()))
+                        .append('"'));
+        if (element.content().isEmpty()) {
+            return text.append("/>").toString();
+        }
+        text.append('>').append(XmlWriter.doubleQuotable(element.text()));
+        element.children().forEach(child -> text.append(text(child)));
+        return text.append("</").append(element.name()).append('>').toString();
+    }
+}

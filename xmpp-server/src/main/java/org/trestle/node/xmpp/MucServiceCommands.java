@@ -1,0 +1,111 @@
+package org.trestle.node.xmpp;
+
+import java.util.List;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.RoomServices.Usage;
+
+/** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
+public final class MucServiceCommands {
+    private static final Fields<Usage> SERVICE = Fields.<Usage>of()
+            .with("domain", Schema.TEXT, Usage::domain)
+            .with("rooms", Schema.NUMBER, use -> (long) use.rooms())
+            .with("people", Schema.NUMBER, use -> (long) use.people());
+
+    private static final Fields<List<Usage>> SERVICES = Fields.lines(
+            "services",
+            SERVICE,
+            use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.people()
+                    + (use.people() == 1 ? " occupant" : " occupants"),
+            "no MUC services; add one with \"xmpp muc add <domain>\"");
+
+    private final Cluster cluster;
+    private final CallBridges callBridges;
+    private final SharedSettings settings;
+
+    public MucServiceCommands(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
+        this.cluster = cluster;
+        this.callBridges = callBridges;
+        this.settings = settings;
+    }
+
+    public List<ConsoleCommand<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<MucServiceCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "xmpp muc add",
+                        "<domain>",
+                        "adds a multi-user chat (MUC) service; each domain has conference.<domain> by default",
+                        MucServiceCommands::add),
+                CommandDefinition.change(
+                        "xmpp muc del",
+                        "<domain>",
+                        "removes a MUC service; its rooms return if it is added again",
+                        MucServiceCommands::del),
+                CommandDefinition.readOnly(
+                        "xmpp muc list",
+                        "",
+                        "lists the MUC services with their numbers of rooms and occupants",
+                        SERVICES,
+                        MucServiceCommands::list));
+    }
+
+    private boolean isMucService(String domain) {
+        return RoomServices.all(cluster.tables(), settings.domainNames()).contains(domain);
+    }
+
+    private Confirmation add(Request request) throws ConsoleException {
+        String domain = DomainCommands.canonical(request.argument(0));
+        if (settings.domainNames().contains(domain)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    domain + " is a user domain; a MUC service needs its own domain, such as conference." + domain);
+        }
+        if (isMucService(domain)) {
+            return Confirmation.of(domain + " is already a MUC service; nothing was changed");
+        }
+        DomainCommands.checkNotCallBridgeAddress(callBridges, settings, domain);
+        Await.appliedEverywhere(cluster, RoomServices.set(cluster.tables(), domain, true));
+        return Confirmation.of(domain + " is now a MUC service");
+    }
+
+    private Confirmation del(Request request) throws ConsoleException {
+        String domain = DomainCommands.canonical(request.argument(0));
+        if (!isMucService(domain)) {
+            return Confirmation.of(domain + " is not a MUC service; nothing was changed");
+        }
+        for (JitsiInstallation each : JitsiInstallations.all(cluster.tables())) {
+            if (domain.equals(each.rooms()) || domain.equals(each.breweries())) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "Jitsi Meet uses the MUC service " + domain + "; \"xmpp jitsi disable " + each.domain()
+                                + "\" removes it");
+            }
+        }
+        Await.appliedEverywhere(cluster, RoomServices.set(cluster.tables(), domain, false));
+        return Confirmation.of(
+                domain + " is no longer a MUC service; \"xmpp muc add " + domain + "\" restores it with its rooms");
+    }
+
+    private List<Usage> list(Request request) {
+        ReadBarrier.await(cluster, request);
+        return RoomServices.usage(cluster.tables(), settings.domainNames());
+    }
+}

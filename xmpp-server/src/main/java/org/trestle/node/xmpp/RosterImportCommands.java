@@ -1,0 +1,188 @@
+package org.trestle.node.xmpp;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.csv.CsvRow;
+import org.trestle.auth.csv.CsvTable;
+import org.trestle.auth.csv.TextDecoder;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ProgressReporter;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.roster.RosterImport;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** The {@code xmpp user import-contacts} command, which imports rosters for users who migrate from another server. */
+public final class RosterImportCommands {
+    /** The maximum number of roster changes in flight. */
+    private static final int MAX_ROSTERS_IN_FLIGHT = 100;
+
+    /** The maximum number of errors in text output. */
+    private static final int MAX_ERRORS_SHOWN = 20;
+
+    private static final Fields<ImportResult> CONTACTS = Fields.<ImportResult>of()
+            .with("success", Schema.FLAG, ImportResult::success)
+            .with("rosters", Schema.NUMBER, ImportResult::rosters)
+            .with("unchanged", Schema.NUMBER, ImportResult::failed)
+            .with("errors", Schema.list(Schema.TEXT), ImportResult::errors)
+            .withText(ImportResult::text)
+            .exit(contacts -> contacts.success() ? 0 : 1);
+
+    private final Cluster cluster;
+    private final Accounts accounts;
+
+    public RosterImportCommands(Cluster cluster, Accounts accounts) {
+        this.cluster = cluster;
+        this.accounts = accounts;
+    }
+
+    public List<ConsoleCommand<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<RosterImportCommands, ?>> definitions() {
+        return List.of(CommandDefinition.change(
+                "xmpp user import-contacts",
+                "<csv-file>",
+                "imports mutual roster subscriptions from CSV lines of the form jid,contact,contact...",
+                CONTACTS,
+                RosterImportCommands::importAll));
+    }
+
+    private ImportResult importAll(Request request) throws ConsoleException, IOException {
+        ReadBarrier.await(cluster, request);
+        CsvTable sheet = CsvTable.read(request.terminal().file(request.argument(0)), List.of(CsvTable.ADDRESS));
+        Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
+        List<String> errors = new ArrayList<>();
+        for (CsvRow row : sheet.rows()) {
+            String problem = read(sheet, row, wanted);
+            if (problem != null) {
+                errors.add("line " + row.line() + ": " + problem);
+            }
+        }
+        if (sheet.rows().isEmpty()) {
+            request.progress("the file contains no users");
+        }
+        int failed = 0;
+        RosterImport rosters = new RosterImport(cluster.tables());
+        Map<BareJid, String> overLimit = rosters.withoutCrowded(wanted);
+        overLimit.forEach(
+                (jid, why) -> errors.add(jid + " was skipped, and was not added to its contacts' rosters: " + why));
+        List<Map.Entry<BareJid, Set<BareJid>>> all = List.copyOf(wanted.entrySet());
+        ProgressReporter progress = new ProgressReporter(request, "users");
+        for (int from = 0; from < all.size(); from += MAX_ROSTERS_IN_FLIGHT) {
+            List<CompletionStage<Boolean>> batch = new ArrayList<>();
+            for (Map.Entry<BareJid, Set<BareJid>> one :
+                    all.subList(from, Math.min(from + MAX_ROSTERS_IN_FLIGHT, all.size()))) {
+                batch.add(rosters.both(one.getKey(), one.getValue()));
+            }
+            for (CompletionStage<Boolean> done : batch) {
+                failed += Await.done(done, Await.CHANGE_TIMEOUT) ? 0 : 1;
+            }
+            progress.report(Math.min(from + MAX_ROSTERS_IN_FLIGHT, all.size()), all.size());
+        }
+        Await.appliedEverywhere(cluster);
+        return new ImportResult(all.size() - failed, failed, errors);
+    }
+
+    /**
+     * Adds the subscriptions of one line in both directions and returns null, or adds nothing and returns an error. The
+     * error never quotes the line, because the operator may have given the password file by mistake.
+     */
+    private @Nullable String read(CsvTable sheet, CsvRow row, Map<BareJid, Set<BareJid>> wanted) {
+        if (row.error() != null) {
+            return row.error();
+        }
+        int first = Math.max(
+                0,
+                sheet.columnNamed("jid"::equals) >= 0
+                        ? sheet.columnNamed("jid"::equals)
+                        : sheet.columnNamed(CsvTable.ADDRESS::contains));
+        BareJid account = null;
+        List<BareJid> contacts = new ArrayList<>();
+        for (int column = 0; column < row.fields().size(); column++) {
+            if (row.field(column).isEmpty() || (column != first && !isContact(sheet, column))) {
+                continue;
+            }
+            if (!(Jid.parse(TextDecoder.trim(row.field(column))) instanceof BareJid jid)) {
+                return "field " + (column + 1) + " is not of the form user@domain";
+            }
+            if (!accounts.exists(jid.toString())) {
+                return "the account in field " + (column + 1) + " does not exist (\"xmpp user list\")";
+            }
+            if (column == first) {
+                account = jid;
+            } else {
+                contacts.add(jid);
+            }
+        }
+        if (account == null || contacts.isEmpty()) {
+            return "expected jid,contact but found one field";
+        }
+        for (BareJid contact : contacts) {
+            if (!contact.equals(account)) {
+                wanted.computeIfAbsent(account, none -> new LinkedHashSet<>()).add(contact);
+                wanted.computeIfAbsent(contact, none -> new LinkedHashSet<>()).add(account);
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether a column holds a contact. If the header names contact columns, these and any columns beyond the
+     * header do; otherwise all columns do.
+     */
+    private static boolean isContact(CsvTable sheet, int column) {
+        return sheet.columnNamed(RosterImportCommands::contact) < 0
+                || column >= sheet.heading().size()
+                || contact(sheet.heading().get(column));
+    }
+
+    private static boolean contact(String name) {
+        return name.startsWith("contact") || name.startsWith("kontakt");
+    }
+
+    /** The result of an import. It counts as a failure if any line or roster was skipped. */
+    record ImportResult(int rosters, int failed, List<String> errors) {
+        boolean success() {
+            return failed == 0 && errors.isEmpty();
+        }
+
+        String text() {
+            StringBuilder text = new StringBuilder();
+            errors.stream()
+                    .limit(MAX_ERRORS_SHOWN)
+                    .forEach(error -> text.append("FAILURE: ").append(error).append('\n'));
+            if (errors.size() > MAX_ERRORS_SHOWN) {
+                text.append("FAILURE: … and ")
+                        .append(errors.size() - MAX_ERRORS_SHOWN)
+                        .append(" more lines\n");
+            }
+            if (failed > 0) {
+                text.append("FAILURE: ")
+                        .append(failed)
+                        .append(
+                                " rosters were not changed because the cluster did not respond; import the file again\n");
+            }
+            return text.append(success() ? "SUCCESS: " : "FAILURE: only ")
+                    .append(rosters)
+                    .append(" users now have the contacts from this file\n")
+                    .toString();
+        }
+    }
+}

@@ -1,0 +1,186 @@
+package org.trestle.node.xmpp;
+
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.node.pki.NodeCertificates;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.server.DrainProgress;
+import org.trestle.xmpp.server.RedirectTargets;
+
+/** Applies setting changes to this node's XMPP server: enabling, disabling, listen addresses and certificates. */
+public final class XmppController implements XmppControl {
+    private static final Logger log = LoggerFactory.getLogger(XmppController.class);
+
+    private final Dependencies dependencies;
+    private @Nullable Subscription settingsSubscription;
+    private @Nullable Subscription serving;
+
+    /** The dependencies. */
+    public record Dependencies(
+            XmppConfig config,
+            Cluster cluster,
+            SharedSettings settings,
+            NodeCertificates keys,
+            XmppService service,
+            NodeStateManager changes) {}
+
+    public XmppController(Dependencies dependencies) {
+        this.dependencies = dependencies;
+    }
+
+    @Override
+    public void start() throws ConsoleException {
+        if (state().enabled()) {
+            dependencies.service().start(state());
+        }
+        settingsSubscription =
+                dependencies.settings().watch(() -> dependencies.changes().submit(this::reloadKeys));
+        // The READY line is queued behind this, so the ports are open when it appears.
+        serving = dependencies
+                .cluster()
+                .onServing(serves -> dependencies.changes().submit(this::awaitPorts));
+    }
+
+    private void awaitPorts() {
+        try {
+            dependencies.service().awaitPorts();
+        } catch (ConsoleException failed) {
+            log.debug("a port stays closed; the server retries and raises an alarm: {}", failed.getMessage());
+        }
+    }
+
+    private void reloadKeys() {
+        dependencies.keys().renew(state());
+    }
+
+    /**
+     * Reloads the certificates of all services, in case they have been renewed. Must be called on the thread of
+     * {@link NodeStateManager}.
+     */
+    public void renew() {
+        NodeState.Certificate newer = dependencies.keys().installRenewed(state());
+        dependencies.changes().runMonitored("certificate-renewal", () -> {
+            if (newer != null) {
+                dependencies.changes().saveAndApply(state().withCertificate(newer), () -> {});
+            }
+        });
+        reloadKeys();
+    }
+
+    @Override
+    public NodeState state() {
+        return dependencies.changes().current();
+    }
+
+    @Override
+    public void change(NodeState after) throws ConsoleException {
+        dependencies.changes().runAndWait(() -> {
+            NodeState before = state();
+            if (!after.equals(before)) {
+                prepare(after);
+                dependencies.changes().saveAndApply(after, () -> applyState(before, after));
+            } else if (after.enabled()) {
+                dependencies.service().start(after);
+            }
+        });
+    }
+
+    private void prepare(NodeState after) throws ConsoleException {
+        try {
+            if (!Objects.equals(after.certificate(), state().certificate())) {
+                dependencies.keys().load(after);
+            }
+        } catch (PkiException unusable) {
+            throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
+        }
+        dependencies.service().listening(after);
+    }
+
+    private void applyState(NodeState before, NodeState after) throws ConsoleException {
+        try {
+            if (!after.enabled() || !after.listen().equals(before.listen())) {
+                dependencies.service().stop();
+            }
+            if (after.enabled()) {
+                dependencies.service().start(after);
+            }
+        } catch (ConsoleException refused) {
+            if (before.enabled()) {
+                dependencies.service().start(before);
+            }
+            throw refused;
+        }
+    }
+
+    @Override
+    public void restart() throws ConsoleException {
+        dependencies.changes().runAndWait(() -> {
+            dependencies.service().stop();
+            reloadKeys();
+            dependencies.service().start(state());
+        });
+    }
+
+    @Override
+    public void drain(@Nullable String host) throws ConsoleException {
+        dependencies.changes().runAndWait(() -> {
+            dependencies.service().redirectClients(host);
+            log.info(host == null ? "accepting clients again" : "redirecting clients to {}", host);
+        });
+    }
+
+    @Override
+    public @Nullable String drainedTo() {
+        return dependencies.service().redirectedTo();
+    }
+
+    @Override
+    public void evacuate(@Nullable RedirectTargets elsewhere) throws ConsoleException {
+        dependencies.changes().runAndWait(() -> {
+            dependencies.service().evacuate(elsewhere);
+            awaitPorts();
+        });
+    }
+
+    @Override
+    public DrainProgress remaining() {
+        return dependencies.service().remaining();
+    }
+
+    @Override
+    public int maxSessions() {
+        return dependencies.config().limits().sessionsPerUser();
+    }
+
+    @Override
+    public List<String> certificateProblems() {
+        return dependencies.keys().objections();
+    }
+
+    @Override
+    public ServiceStatus status() {
+        return dependencies
+                .service()
+                .status(state(), dependencies.keys().own(), dependencies.settings(), dependencies.cluster()::serving);
+    }
+
+    @Override
+    public void close() throws ConsoleException {
+        if (settingsSubscription != null) {
+            settingsSubscription.close();
+        }
+        if (serving != null) {
+            serving.close();
+        }
+        dependencies.service().stop(true);
+    }
+}

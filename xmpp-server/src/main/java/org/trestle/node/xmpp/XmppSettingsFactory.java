@@ -1,0 +1,151 @@
+package org.trestle.node.xmpp;
+
+import io.netty.handler.ssl.SslContext;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.net.PortTls;
+import org.trestle.net.ServerKeys;
+import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.ports.ListenAddresses;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.server.XmppServer;
+import org.trestle.xmpp.server.XmppSettings;
+import org.trestle.xmpp.session.SessionCapacity;
+import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.stream.ClientSettings;
+import org.trestle.xmpp.stream.ComponentSettings;
+import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.XmppTls;
+import org.trestle.xmpp.xml.XmlLimits;
+
+/** Converts the node's configuration to the settings of the XMPP server. */
+public final class XmppSettingsFactory {
+    private static final Logger log = LoggerFactory.getLogger(XmppSettingsFactory.class);
+
+    private final NodeConfig node;
+    private final XmppConfig config;
+    private final ExternalServices services;
+    private final LoginListener logins;
+    private final BufferBudgets buffers;
+    private final PortTls clients;
+    private final PortTls components;
+
+    /**
+     * Creates the TLS contexts. The keys may be replaced later, because each handshake looks them up.
+     *
+     * @param authorities the CAs that are trusted for client certificates
+     * @param logins the listener for logins
+     */
+    public XmppSettingsFactory(
+            NodeConfig node,
+            XmppConfig config,
+            ServerKeys keys,
+            List<X509Certificate> authorities,
+            ExternalServices services,
+            LoginListener logins,
+            BufferBudgets buffers)
+            throws ConsoleException {
+        this.node = node;
+        this.config = config;
+        this.services = services;
+        this.logins = logins;
+        this.buffers = buffers;
+        try {
+            this.clients =
+                    new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
+            this.components = new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forComponents(keys, provider));
+            log.info("TLS provider: {}", node.tlsProvider().description());
+        } catch (SSLException unusable) {
+            throw new ConsoleException(
+                    "cannot initialize TLS: " + unusable.getMessage() + " (trestle.tls.provider)", unusable);
+        }
+    }
+
+    /** Returns the budgets that XMPP shares with the other ports of the node. */
+    public BufferBudgets buffers() {
+        return buffers;
+    }
+
+    /** Returns the TLS context for clients. */
+    public SslContext clientTls() {
+        return clients.get();
+    }
+
+    public XmppSettings settings(ListenAddresses listening) {
+        XmppConfig.Limits limits = config.limits();
+        boolean loopbackOnly = listening.addresses().stream().allMatch(InetAddress::isLoopbackAddress);
+        return new XmppSettings(
+                at(listening, node.listen().client()),
+                at(listening, node.listen().component()),
+                new ClientSettings(
+                        !(config.clients().plainOnLoopback() && loopbackOnly),
+                        ClientSettings.DEFAULT.saslAttempts(),
+                        streams(limits.clients())),
+                new ComponentSettings(config.plainNetworks(), streams(limits.components())),
+                clients,
+                components,
+                List::of,
+                sessions().withCapacity(SessionCapacity.ofThisNode(limits.anonymousSessionsPerAddress())),
+                services,
+                logins,
+                version());
+    }
+
+    private static List<InetSocketAddress> at(ListenAddresses listening, int port) {
+        return listening.addresses().stream()
+                .map(address -> new InetSocketAddress(address, port))
+                .toList();
+    }
+
+    private StreamLimits streams(int connections) {
+        XmppConfig.Limits limits = config.limits();
+        XmlLimits before = XmlLimits.BEFORE_AUTHENTICATION;
+        XmlLimits after = XmlLimits.AFTER_AUTHENTICATION;
+        StreamLimits defaults = StreamLimits.DEFAULT;
+        return new StreamLimits(
+                before.withMaxBytes(limits.unauthenticated()),
+                new XmlLimits(
+                        limits.stanza(),
+                        limits.depth(),
+                        limits.attributes(),
+                        after.maxNameBytes(),
+                        limits.namespaces(),
+                        limits.names()),
+                connections,
+                limits.unauthenticatedPerAddress(),
+                defaults.tlsHandshake(),
+                limits.authentication(),
+                defaults.closing(),
+                defaults.writeLowWater(),
+                defaults.writeHighWater(),
+                defaults.maxWaiting(),
+                buffers);
+    }
+
+    private SessionLimits sessions() {
+        SessionLimits defaults = SessionLimits.DEFAULT;
+        return new SessionLimits(
+                config.limits().sessionsPerUser(),
+                defaults.maxDirected(),
+                defaults.maxExcessBytes(),
+                defaults.maxTrackedPresences(),
+                defaults.maxPause(),
+                defaults.slowReaderTimeout(),
+                defaults.idleTimeout(),
+                defaults.pingTimeout());
+    }
+
+    private static String version() {
+        return Optional.ofNullable(XmppServer.class.getPackage().getImplementationVersion())
+                .orElse("development");
+    }
+}

@@ -1,0 +1,117 @@
+package org.trestle.xmpp.component;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.stream.StreamRedirector;
+
+/**
+ * Redirects the components of a draining node, one connection at a time. The next connection is redirected when the
+ * previous component has connected to another node. A component with two connections here keeps one of them until then.
+ * Calls must not overlap.
+ */
+public final class ComponentDrainer {
+    private static final Logger LOG = LoggerFactory.getLogger(ComponentDrainer.class);
+    /** How long to wait for a component to reconnect. One that knows no other node must not delay the rest. */
+    private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(10);
+    /** The time allowed for stanzas that other nodes sent before they saw the connection leave the directory. */
+    private static final Duration IN_FLIGHT_GRACE = Duration.ofMillis(100);
+
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final Timers timers;
+    private final StreamRedirector referrals;
+    private final Set<String> redirected = new HashSet<>();
+    private volatile @Nullable String moving;
+    private long since;
+
+    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Timers timers, StreamRedirector referrals) {
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.timers = timers;
+        this.referrals = referrals;
+    }
+
+    /** Returns the redirected component that has not reached another node yet, or null. Thread-safe. */
+    public @Nullable String moving() {
+        return moving;
+    }
+
+    /** Called a few times a second. */
+    public void step() {
+        String last = moving;
+        if (last != null) {
+            boolean late = timers.nanos() - since > RECONNECT_TIMEOUT.toNanos();
+            if (!isConnectedElsewhere(last) && !late) {
+                return;
+            }
+            if (late) {
+                LOG.warn(
+                        "component={} was redirected but has not connected to another node; check that it is "
+                                + "configured with their addresses",
+                        last);
+            }
+            moving = null;
+        }
+        ComponentConnection next = referrals.hasTargets() ? next() : null;
+        if (next != null) {
+            String domain = next.address().domain();
+            redirected.add(domain);
+            moving = domain;
+            since = timers.nanos();
+            redirect(next);
+        }
+    }
+
+    private boolean isConnectedElsewhere(String domain) {
+        return attachments(domain).stream().anyMatch(each -> !each.node().equals(cluster.self()));
+    }
+
+    private List<Attachment> attachments(String domain) {
+        return cluster.directory().attachments(domain);
+    }
+
+    /**
+     * Selects the oldest connection of the next component in alphabetical order, so that its newest connection keeps
+     * receiving stanzas.
+     */
+    private @Nullable ComponentConnection next() {
+        TreeMap<String, ComponentConnection> oldest = new TreeMap<>();
+        for (Endpoint endpoint : endpoints.all()) {
+            if (endpoint instanceof ComponentConnection connection && !connection.isHalfClosed()) {
+                oldest.merge(
+                        connection.address().domain(),
+                        connection,
+                        (one, other) -> one.since().isAfter(other.since()) ? other : one);
+            }
+        }
+        for (ComponentConnection connection : oldest.values()) {
+            String domain = connection.address().domain();
+            if (!redirected.contains(domain) || isConnectedElsewhere(domain)) {
+                return connection;
+            }
+        }
+        return null;
+    }
+
+    /** Removes the connection from the directory so that no node routes to it, and then ends its stream. */
+    private void redirect(ComponentConnection connection) {
+        String domain = connection.address().domain();
+        LOG.info("component={} is being redirected to another node", domain);
+        CompletionStage<Void> known = cluster.directory()
+                .detach(domain, connection.id())
+                .thenCompose(done -> cluster.tables().awaitAppliedEverywhere());
+        known.whenComplete((done, failed) -> timers.after(IN_FLIGHT_GRACE, () -> connection.leave(referrals.next(0))));
+    }
+}

@@ -1,0 +1,77 @@
+package org.trestle.xmpp.component;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.session.EndpointMemory;
+import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * The stanzas that were passed to a component's stream but not yet written to its socket, oldest first. If the
+ * connection is lost, they are rerouted to the next one. Confined to the stream's event loop.
+ */
+final class UnwrittenStanzas {
+
+    /**
+     * @param number the stream's stanza count including this stanza
+     * @param stanza null for a skipped stanza
+     * @param source null for the server's own stanzas
+     */
+    private record Entry(
+            int number, @Nullable Stanza stanza, @Nullable StanzaSource source) {}
+
+    private final Deque<Entry> entries = new ArrayDeque<>();
+    private final EndpointMemory memory;
+    private int last;
+
+    UnwrittenStanzas(EndpointMemory memory) {
+        this.memory = memory;
+    }
+
+    boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
+    void add(Stanza stanza, @Nullable StanzaSource source) {
+        entries.add(new Entry(++last, stanza, source));
+        memory.retain(stanza);
+    }
+
+    /** Confirms a dropped stanza to its source, in order after the stanzas that are still unwritten. */
+    void skip(StanzaSource source) {
+        if (entries.isEmpty()) {
+            source.written();
+        } else {
+            entries.add(new Entry(last, null, source));
+        }
+    }
+
+    /** Confirms the stanzas up to this count, which have reached the socket, to their sources. */
+    void written(int stanzas) {
+        for (Entry first = entries.peek(); first != null && first.number - stanzas <= 0; first = entries.peek()) {
+            entries.remove();
+            release(first);
+            if (first.source != null) {
+                first.source.written();
+            }
+        }
+    }
+
+    private void release(Entry entry) {
+        if (entry.stanza != null) {
+            memory.release(entry.stanza);
+        }
+    }
+
+    /** Empties the queue, and passes on every stanza except the server's own. */
+    void drain(BiConsumer<Stanza, StanzaSource> to) {
+        for (Entry first = entries.poll(); first != null; first = entries.poll()) {
+            release(first);
+            if (first.stanza != null && first.source != null) {
+                to.accept(first.stanza, first.source);
+            }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package org.trestle.xmpp.feature;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.session.PeerPriorities;
+import org.trestle.xmpp.session.SessionLimits;
+
+/**
+ * The parts of this node that features depend on.
+ *
+ * @param cluster its tables hold a feature's data. Data that belongs to an account goes into a table whose name starts
+ *     with {@link Accounts#DATA_TABLE_PREFIX}, so that it is deleted atomically with the account. Its directory lists all
+ *     sessions of an account, and unbinding one from any node closes its stream
+ * @param services the external services that are announced to clients and components
+ * @param accounts looks up accounts and reports their deletion
+ */
+public record FeatureServices(
+        Cluster cluster,
+        Accounts accounts,
+        CallBridges callBridges,
+        LocalDomains domains,
+        Endpoints endpoints,
+        SessionLimits limits,
+        ExternalServices services,
+        Timers timers,
+        MeterRegistry registry) {
+    /** Returns the priorities of addresses. The accounts of Jitsi Meet's services count as ordinary accounts here. */
+    public PeerPriorities priorities() {
+        return new PeerPriorities(
+                accounts, domains, new ComponentNames(callBridges, domains)::isComponent, account -> false);
+    }
+}

@@ -1,0 +1,38 @@
+package org.trestle.xmpp.feature.admin;
+
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+
+/**
+ * Decides who may execute administrative commands. It is consulted at each step, so a revoked right takes effect
+ * immediately on every node.
+ */
+record AdminRights(FeatureServices site) {
+
+    /** Returns whether the requester is an administrator's account or one of its sessions. */
+    boolean administrator(Jid requester) {
+        return (requester instanceof FullJid || requester instanceof BareJid)
+                && site.domains().test(requester.domain())
+                && site.accounts().isAdmin(requester.bare().toString());
+    }
+
+    /**
+     * Returns whether the requester is an administrator or a call bridge with the grant. Addresses behind a call bridge
+     * do not qualify.
+     */
+    boolean manager(Jid requester) {
+        return administrator(requester) || grantedCallBridge(requester);
+    }
+
+    private boolean grantedCallBridge(Jid requester) {
+        String domain = requester.domain();
+        int dot = domain.indexOf('.');
+        return requester instanceof DomainJid
+                && dot > 0
+                && site.domains().test(domain.substring(dot + 1))
+                && site.callBridges().isGranted(domain.substring(0, dot));
+    }
+}

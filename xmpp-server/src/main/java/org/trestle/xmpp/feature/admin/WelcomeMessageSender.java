@@ -1,0 +1,48 @@
+package org.trestle.xmpp.feature.admin;
+
+import org.trestle.auth.accounts.LastSeen;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/**
+ * Sends the welcome message when an account's first session becomes available. A session counts as the first if no
+ * earlier login is recorded, so two logins within the first seconds may both receive it.
+ */
+final class WelcomeMessageSender implements Directory.Listener {
+    private final FeatureContext context;
+    private final FeatureServices site;
+
+    WelcomeMessageSender(FeatureContext context) {
+        this.context = context;
+        this.site = context.services();
+    }
+
+    @Override
+    public void updated(Binding before, Binding after) {
+        if (Availability.isAvailable(before)
+                || !Availability.isAvailable(after)
+                || !after.node().equals(site.cluster().self())) {
+            return;
+        }
+        String text = Setting.WELCOME.get(site.cluster().tables());
+        Endpoint session = site.endpoints().get(after.session());
+        if (text != null
+                && session != null
+                && LastSeen.of(site.cluster().tables(), after.account()).login() == null
+                && site.accounts().exists(after.account())) {
+            Jid jid = session.address();
+            Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
+            session.onLoop(() ->
+                    context.router().route(Message.of(Message.Type.HEADLINE, Jid.of(jid.domain()), jid, body), null));
+        }
+    }
+}

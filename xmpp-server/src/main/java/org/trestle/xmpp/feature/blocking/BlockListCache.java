@@ -1,0 +1,115 @@
+package org.trestle.xmpp.feature.blocking;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * This node's cache of all non-empty block lists. It is consulted for every stanza, so it is cheap: one counter check
+ * if no account blocks anyone, and otherwise two lookups for accounts without a list.
+ */
+final class BlockListCache implements RouteHooks.Filter {
+    /** The keys are bare JIDs. */
+    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "blocking";
+
+    private static final RouteHooks.Refusal SILENT = new RouteHooks.Refusal(null);
+    private static final RouteHooks.Refusal UNAVAILABLE =
+            new RouteHooks.Refusal(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+    private static final RouteHooks.Refusal BLOCKED = new RouteHooks.Refusal(new StanzaError(
+            StanzaError.Type.CANCEL,
+            StanzaError.Condition.NOT_ACCEPTABLE,
+            null,
+            Element.of("blocked", "urn:xmpp:blocking:errors").build()));
+
+    private final Map<String, BlockList> lists = new ConcurrentHashMap<>();
+    private final Tables tables;
+
+    BlockListCache(Tables tables) {
+        this.tables = tables;
+    }
+
+    /** Watches the table, and calls {@code changed} for each change with the old and the new row. */
+    Subscription watch(BiConsumer<@Nullable Row, @Nullable Row> changed) {
+        Subscription subscription = tables.watch(TABLE, (before, after) -> {
+            refresh(after == null ? before : after);
+            changed.accept(before, after);
+        });
+        tables.rows(TABLE).forEach(this::refresh);
+        return subscription;
+    }
+
+    /** Reloads the current row from the table, because reads and change events may arrive in any order. */
+    private void refresh(@Nullable Row hint) {
+        if (hint != null) {
+            lists.compute(hint.key(), (account, old) -> {
+                Row now = tables.get(TABLE, account);
+                return now == null ? null : BlockList.of(now);
+            });
+        }
+    }
+
+    BlockList of(BareJid account) {
+        return lists.getOrDefault(account.toString(), BlockList.EMPTY);
+    }
+
+    @Override
+    public RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {
+        if (lists.isEmpty()) {
+            return null;
+        }
+        Jid from = stanza.from();
+        Jid to = stanza.to();
+        if (from == null || to == null) {
+            return null;
+        }
+        if (blocks(to, from)) {
+            return stanza instanceof Presence ? SILENT : UNAVAILABLE;
+        }
+        return blocks(from, to) ? outbound(stanza, to, source) : null;
+    }
+
+    /**
+     * Returns whether the account of {@code owner} blocks {@code other}. An account's own resources and its server are
+     * never blocked.
+     */
+    private boolean blocks(Jid owner, Jid other) {
+        if (owner.local() == null) {
+            return false;
+        }
+        BlockList list = lists.get(owner.bare().toString());
+        return list != null
+                && list.blocks(other)
+                && !other.bare().equals(owner.bare())
+                && (other.local() != null || !other.domain().equals(owner.domain()));
+    }
+
+    /**
+     * A stanza that the account sends itself is refused with an error. Presence that the server generates for it is
+     * dropped silently, except for the unavailable presence that follows a new block.
+     */
+    private static RouteHooks.@Nullable Refusal outbound(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        if (stanza instanceof Presence presence) {
+            if (presence.type() == Presence.Type.UNAVAILABLE && source == null) {
+                return null;
+            }
+            boolean broadcast = presence.type() == Presence.Type.AVAILABLE
+                    && !(source instanceof ClientSession session && session.hasDirectedPresenceTo(to));
+            return broadcast || source == null ? SILENT : BLOCKED;
+        }
+        return BLOCKED;
+    }
+}

@@ -1,0 +1,120 @@
+package org.trestle.xmpp.feature.csi;
+
+import io.micrometer.core.instrument.Counter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.CsiQueue;
+import org.trestle.xmpp.stanza.ChatStates;
+import org.trestle.xmpp.stanza.ElementFilter;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/** The presence that is queued for one inactive client. When the queue exceeds its limits, all of it is sent. */
+final class InactiveClientQueue implements CsiQueue {
+    /** The maximum number of senders with queued presence. */
+    static final int MAX_SENDERS = 1_000;
+
+    /** The limit of the queued presence, without the fixed overhead of each stanza. */
+    static final int MAX_BYTES = 256 * 1024;
+
+    private static final ElementFilter CHAT_STATE = new ElementFilter(
+            List.of("active", "composing", "paused", "inactive", "gone"),
+            element -> element.namespace().equals(ChatStates.NAMESPACE));
+
+    private static final int OVERHEAD_BYTES =
+            new Presence(Presence.Type.AVAILABLE, null, null, null, null, Payload.EMPTY).footprint();
+
+    private static final String CARBONS = "urn:xmpp:carbons:2";
+
+    private final FullJid client;
+    private final Counter saved;
+    private final Map<Jid, Presence> waiting = new LinkedHashMap<>();
+    private int bytes;
+
+    /** {@code saved} counts the stanzas that are never sent. */
+    InactiveClientQueue(FullJid client, Counter saved) {
+        this.client = client;
+        this.saved = saved;
+    }
+
+    @Override
+    public boolean defer(Stanza stanza) {
+        if (stanza instanceof Presence presence) {
+            return isDeferrable(presence) && defer(presence);
+        }
+        if (stanza instanceof Message message && isChatState(message)) {
+            saved.increment();
+            return true;
+        }
+        return false;
+    }
+
+    /**
+     * Only availability updates from others can wait. Errors and subscriptions need a reaction, and the client waits
+     * for its own presence.
+     */
+    private boolean isDeferrable(Presence presence) {
+        boolean news = presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
+        return news && presence.from() != null && !client.equals(presence.from());
+    }
+
+    private boolean defer(Presence presence) {
+        Jid from = presence.from();
+        if (from == null) {
+            return false;
+        }
+        // Remove the older entry first, so that the new one takes its position in arrival order.
+        Presence before = waiting.remove(from);
+        if (before != null) {
+            bytes -= before.footprint() - OVERHEAD_BYTES;
+            saved.increment();
+        }
+        int size = presence.footprint() - OVERHEAD_BYTES;
+        if (waiting.size() == MAX_SENDERS || bytes + size > MAX_BYTES) {
+            return false;
+        }
+        waiting.put(from, presence);
+        bytes += size;
+        return true;
+    }
+
+    /** Also recognizes a carbon copy of a chat state (XEP-0280). */
+    private static boolean isChatState(Message message) {
+        if (message.type() == Message.Type.ERROR || !CHAT_STATE.isIn(message.content())) {
+            return false;
+        }
+        Element copied = copied(message);
+        return ChatStates.hasNoOtherContent(copied == null ? message.children() : copied.children());
+    }
+
+    private static @Nullable Element copied(Message message) {
+        Element copy = message.child("received", CARBONS);
+        if (copy == null) {
+            copy = message.child("sent", CARBONS);
+        }
+        Element forwarded = copy == null ? null : copy.child("forwarded", "urn:xmpp:forward:0");
+        return forwarded == null ? null : forwarded.child("message", Namespaces.CLIENT);
+    }
+
+    @Override
+    public long footprint() {
+        return bytes + (long) waiting.size() * OVERHEAD_BYTES;
+    }
+
+    @Override
+    public List<Stanza> drain() {
+        List<Stanza> all = new ArrayList<>(waiting.values());
+        waiting.clear();
+        bytes = 0;
+        return all;
+    }
+}

@@ -1,0 +1,76 @@
+package org.trestle.xmpp.feature.jitsi;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+
+/** The installations of Jitsi Meet on this server. A lookup costs one volatile read. */
+public final class JitsiInstallations {
+    /** The replicated table, with one row per installation, keyed by domain. */
+    public static final String TABLE = "jitsi";
+
+    private final Tables tables;
+    private volatile Map<String, JitsiInstallation> known = Map.of();
+
+    JitsiInstallations(Tables tables) {
+        this.tables = tables;
+    }
+
+    Subscription follow(Runnable changed) {
+        Subscription subscription = tables.watch(TABLE, (before, after) -> {
+            refresh();
+            changed.run();
+        });
+        refresh();
+        changed.run();
+        return subscription;
+    }
+
+    private void refresh() {
+        Map<String, JitsiInstallation> fresh = new TreeMap<>();
+        all(tables).forEach(each -> fresh.put(each.domain(), each));
+        known = fresh;
+    }
+
+    /** Returns all installations, sorted by domain. */
+    public static List<JitsiInstallation> all(Tables tables) {
+        return tables.rows(TABLE).stream().map(JitsiInstallation::decode).toList();
+    }
+
+    /** Returns null if the domain has no installation. */
+    public static @Nullable JitsiInstallation of(Tables tables, String domain) {
+        Row row = tables.get(TABLE, domain);
+        return row == null ? null : JitsiInstallation.decode(row);
+    }
+
+    /** Adds the write of an installation to a change. */
+    public static Change.Builder put(Change.Builder change, JitsiInstallation setup) {
+        return change.put(TABLE, setup.domain(), setup.encode());
+    }
+
+    Collection<JitsiInstallation> all() {
+        return known.values();
+    }
+
+    /** Returns the installation with this login domain, or null if there is none. */
+    public @Nullable JitsiInstallation at(String domain) {
+        return known.get(domain);
+    }
+
+    /** Returns the installation whose meetings are at this domain, or null. An installation precedes a tenant of the same name. */
+    public @Nullable JitsiInstallation ofMeetings(String domain) {
+        JitsiInstallation found = null;
+        for (JitsiInstallation each : known.values()) {
+            if (each.hasMeetings(domain) && (found == null || domain.equals(each.rooms()))) {
+                found = each;
+            }
+        }
+        return found;
+    }
+}

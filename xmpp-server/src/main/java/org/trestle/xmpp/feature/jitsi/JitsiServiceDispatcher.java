@@ -1,0 +1,148 @@
+package org.trestle.xmpp.feature.jitsi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** Dispatches the stanzas that are addressed to services, and determines the meeting that a request concerns. */
+final class JitsiServiceDispatcher implements DomainService {
+    private static final String INFO = "http://jabber.org/protocol/disco#info";
+    private static final String PING = "urn:xmpp:ping";
+
+    private final JitsiInstallations setups;
+    private final Rooms rooms;
+    private final List<JitsiService> services;
+    private final StanzaRouter router;
+
+    JitsiServiceDispatcher(JitsiInstallations setups, Rooms rooms, List<JitsiService> services, StanzaRouter router) {
+        this.setups = setups;
+        this.rooms = rooms;
+        this.services = services;
+        this.router = router;
+    }
+
+    private @Nullable JitsiInstallation setup(String domain) {
+        return setups.at(domain.substring(domain.indexOf('.') + 1));
+    }
+
+    private @Nullable JitsiService service(String domain) {
+        for (JitsiService each : services) {
+            if (domain.startsWith(each.label() + ".")) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Whether a room is a meeting or a breakout room of this installation. */
+    private boolean isMeeting(JitsiInstallation setup, BareJid room) {
+        JitsiService service = service(room.domain());
+        return setup.equals(setups.ofMeetings(room.domain()))
+                || (service != null && service.hasMeetings() && setup.equals(setup(room.domain())));
+    }
+
+    @Override
+    public boolean serves(String domain) {
+        return setup(domain) != null && service(domain) != null;
+    }
+
+    @Override
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        JitsiInstallation setup = setup(to.domain());
+        JitsiService service = service(to.domain());
+        if (!(source instanceof Endpoint sender) || setup == null || service == null) {
+            return;
+        }
+        if (stanza instanceof Iq iq && iq.isRequest()) {
+            answer(iq, service, sender);
+        } else if (stanza instanceof Message message && !message.isError()) {
+            message(message, setup, service, sender);
+        }
+    }
+
+    private void answer(Iq iq, JitsiService service, Endpoint sender) {
+        if (iq.child("query", INFO) != null) {
+            Element.Builder query = Element.of("query", INFO)
+                    .child(Element.of("identity", INFO)
+                            .attribute("category", "component")
+                            .attribute("type", service.type() == null ? service.label() : service.type())
+                            .build());
+            for (String each : List.of(INFO, PING)) {
+                query.child(Element.of("feature", INFO).attribute("var", each).build());
+            }
+            reply(sender, iq.result(query.build()));
+        } else if (iq.child("ping", PING) != null) {
+            reply(sender, iq.result());
+        } else {
+            refuse(sender, iq, StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+        }
+    }
+
+    private void message(Message message, JitsiInstallation setup, JitsiService service, Endpoint sender) {
+        List<Element> content = message.content().elements();
+        if (content.isEmpty()) {
+            refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "the message is empty"));
+            return;
+        }
+        Element element = content.get(0);
+        BareJid room = room(element.attribute("room"), setup, sender);
+        Occupant occupant = room == null ? null : rooms.occupant(room, sender.id());
+        if (room == null || occupant == null) {
+            refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
+            return;
+        }
+        service.handle(new MeetingRequest(message, element, setup, room, occupant, reply -> reply(sender, reply)));
+    }
+
+    /**
+     * Returns the room that the request names, or else the room in the session's URL, or else any meeting that the
+     * sender is in. The last case covers breakout rooms, whose names differ from the URL.
+     */
+    private @Nullable BareJid room(@Nullable String named, JitsiInstallation setup, Endpoint sender) {
+        if (named != null
+                && Jid.parse(named) instanceof BareJid room
+                && isMeeting(setup, room)
+                && rooms.occupant(room, sender.id()) != null) {
+            return room;
+        }
+        if (sender instanceof ClientSession session && !session.query().room().isEmpty()) {
+            BareJid room = setup.meeting(session.query().room(), session.query().prefix());
+            if (room != null && isMeeting(setup, room) && rooms.occupant(room, sender.id()) != null) {
+                return room;
+            }
+        }
+        return rooms.roomsOf(sender.id()).stream()
+                .filter(each -> isMeeting(setup, each))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void refuse(Endpoint sender, Stanza stanza, StanzaError reason) {
+        Stanza error = reason.error(stanza);
+        if (error != null) {
+            reply(sender, error);
+        }
+    }
+
+    private void reply(Endpoint sender, Stanza reply) {
+        sender.onLoop(() -> {
+            if (sender.deliver(reply, null) == Endpoint.Delivery.CLOSED) {
+                router.route(reply, null);
+            }
+        });
+    }
+}

@@ -1,0 +1,55 @@
+package org.trestle.xmpp.feature.jitsi.avmoderation;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/** Builds the moderation notifications for one media type of a meeting, which clients and the focus receive. */
+record AvModerationNotices(BareJid room, String media) {
+
+    private void writeHeader(JsonGenerator json) throws IOException {
+        json.writeStringField("type", AvModerationService.TYPE);
+        json.writeStringField("room", room.toString());
+        json.writeStringField("mediaType", media);
+    }
+
+    /** Notifies all occupants that moderation has been enabled or disabled. */
+    Element enabled(MediaModeration now) {
+        return Json.message(json -> {
+            writeHeader(json);
+            json.writeBooleanField("enabled", now.enabled());
+            json.writeStringField("actor", now.actor());
+        });
+    }
+
+    /** Sends the list of approved participants to the moderators and the focus. */
+    Element whitelist(MediaModeration now, boolean removed) {
+        return Json.message(json -> {
+            writeHeader(json);
+            json.writeObjectFieldStart("whitelists");
+            json.writeFieldName(media);
+            Json.write(json, now.whitelist());
+            json.writeEndObject();
+            if (removed) {
+                json.writeBooleanField("removed", true);
+            }
+        });
+    }
+
+    /**
+     * Notifies one participant that permission to unmute has been granted or revoked. {@code by} is the moderator who
+     * asks the participant to unmute.
+     */
+    Element approved(boolean allowed, @Nullable String by) {
+        return Json.message(json -> {
+            writeHeader(json);
+            json.writeBooleanField(allowed ? "approved" : "removed", true);
+            if (by != null) {
+                json.writeStringField("from", by);
+            }
+        });
+    }
+}

@@ -1,0 +1,56 @@
+package org.trestle.xmpp.feature.jitsi.breakout;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * The rules that span a meeting and its breakout rooms. A nickname is unique across all of them, because clients keep
+ * it when they move. The main room is kept while any breakout room has participants, even if the focus has briefly
+ * left.
+ */
+record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
+    /** Clients derive their nickname from this prefix of an anonymous user name. */
+    private static final Pattern ANONYMOUS_NICK = Pattern.compile("[0-9a-f]{8}");
+
+    @Override
+    public boolean keepsEmptyRoom(BareJid room) {
+        JitsiInstallation setup = breakout.meetings().setup(room);
+        return setup != null
+                && room.equals(breakout.main(room))
+                && breakout.roomList(room).names().keySet().stream()
+                        .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
+                        .anyMatch(user -> !setup.isServiceAccount(user.jid()));
+    }
+
+    @Override
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
+        BareJid main = breakout.main(room);
+        if (main == null || nick.equals(Jitsi.FOCUS_NICK)) {
+            return null;
+        }
+        if (belongsToAnotherUser(nick, user.local())) {
+            return StanzaError.of(Condition.CONFLICT, "this nickname belongs to another user");
+        }
+        boolean taken = breakout.roomList(main).with(main).stream()
+                .filter(each -> !each.equals(room))
+                .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
+                .anyMatch(each -> each.nick().equals(nick) && !each.jid().bare().equals(user.bare()));
+        return taken ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
+    }
+
+    /** This check also protects a user who is moving to a breakout room and is briefly in no room. */
+    private static boolean belongsToAnotherUser(String nick, @Nullable String local) {
+        return local != null
+                && AnonymousNames.matchesFormat(local)
+                && ANONYMOUS_NICK.matcher(nick).matches()
+                && !local.startsWith(nick);
+    }
+}

@@ -1,0 +1,138 @@
+package org.trestle.xmpp.feature.jitsi.breakout;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/** Sends the participant lists of all breakout rooms to the participants on this node, shortly after a change. */
+final class BreakoutNotifier implements RoomListener {
+    /** Changes within this time are combined, because all participants tend to move at once. */
+    private static final Duration BATCH_DELAY = Duration.ofMillis(300);
+
+    private final BreakoutService breakout;
+    private final Meetings meetings;
+    private final Set<BareJid> due = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The participants of each room in the last update. Most presence changes, such as muting, do not affect the list.
+     */
+    private final Map<BareJid, Map<String, @Nullable Object>> lastSent = new ConcurrentHashMap<>();
+
+    BreakoutNotifier(BreakoutService breakout, Meetings meetings) {
+        this.breakout = breakout;
+        this.meetings = meetings;
+    }
+
+    @Override
+    public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
+        moved(room, occupant);
+    }
+
+    @Override
+    public void onLeft(BareJid room, Occupant occupant, boolean isHere) {
+        moved(room, occupant);
+    }
+
+    @Override
+    public void onPresenceChanged(BareJid room, Occupant occupant, boolean isHere) {
+        Map<String, @Nullable Object> last = lastSent.get(room);
+        if (last == null || !participant(occupant).equals(last.get(room + "/" + occupant.nick()))) {
+            moved(room, occupant);
+        }
+    }
+
+    @Override
+    public void onSubjectChanged(BareJid room) {
+        if (breakout.roomList(room).counter() > 0) {
+            scheduleUpdate(room);
+        }
+    }
+
+    @Override
+    public void onDestroyed(BareJid room) {
+        lastSent.remove(room);
+    }
+
+    private void moved(BareJid room, Occupant occupant) {
+        BareJid main = isParticipant(occupant) ? breakout.main(room) : null;
+        if (main != null && breakout.roomList(main).counter() > 0) {
+            scheduleUpdate(main);
+        }
+    }
+
+    private static boolean isParticipant(Occupant occupant) {
+        return !occupant.nick().equals(Jitsi.FOCUS_NICK);
+    }
+
+    void scheduleUpdate(BareJid main) {
+        if (due.add(main)) {
+            meetings.timers().after(BATCH_DELAY, () -> {
+                due.remove(main);
+                sendUpdate(main);
+            });
+        }
+    }
+
+    private void sendUpdate(BareJid main) {
+        BreakoutRoomList family = breakout.roomList(main);
+        Map<String, @Nullable Object> rooms = Json.of();
+        Map<String, @Nullable Object> meeting = Json.of(
+                "isMainRoom", true,
+                "id", main.local(),
+                "jid", main.toString(),
+                "participants", participants(main));
+        String subject = meetings.rooms().subjectOf(main);
+        if (!subject.isEmpty()) {
+            meeting.put("name", subject);
+        }
+        rooms.put(main.local(), meeting);
+        family.names()
+                .forEach((room, name) -> rooms.put(
+                        room.local(),
+                        Json.of(
+                                "id", room.local(),
+                                "jid", room.toString(),
+                                "name", name,
+                                "participants", participants(room))));
+        Element update = Json.message(Json.of(
+                "type",
+                BreakoutService.TYPE,
+                "event",
+                BreakoutService.ACTION + "update",
+                "roomCounter",
+                family.counter(),
+                "rooms",
+                rooms));
+        family.with(main).forEach(room -> meetings.send(breakout, room, BreakoutNotifier::isParticipant, update));
+    }
+
+    private Map<String, @Nullable Object> participants(BareJid room) {
+        Map<String, @Nullable Object> all = Json.of();
+        for (Occupant each : meetings.rooms().occupants(room)) {
+            if (isParticipant(each)) {
+                all.put(room + "/" + each.nick(), participant(each));
+            }
+        }
+        lastSent.compute(room, (same, before) -> meetings.rooms().exists(room) ? all : null);
+        return all;
+    }
+
+    private static Map<String, @Nullable Object> participant(Occupant occupant) {
+        return Json.of(
+                "jid",
+                occupant.jid().toString(),
+                "role",
+                occupant.role().value(),
+                "displayName",
+                Jitsi.displayName(occupant));
+    }
+}

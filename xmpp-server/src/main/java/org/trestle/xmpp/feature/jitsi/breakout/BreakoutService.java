@@ -1,0 +1,199 @@
+package org.trestle.xmpp.feature.jitsi.breakout;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.MeetingRequest;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** Stores the list of breakout rooms of each meeting. The list is deleted with the meeting. */
+public final class BreakoutService implements JitsiService {
+    static final String TYPE = "breakout_rooms";
+    static final String ACTION = "features/breakout-rooms/";
+
+    private static final int MAX_ROOMS = 100;
+    private static final int MAX_NAME_CHARS = 200;
+
+    private @Nullable Meetings meetings;
+    private @Nullable JsonData data;
+
+    @Override
+    public String label() {
+        return "breakout";
+    }
+
+    @Override
+    public String type() {
+        return TYPE;
+    }
+
+    @Override
+    public boolean hasMeetings() {
+        return true;
+    }
+
+    @Override
+    public void start(Meetings all) {
+        meetings = all;
+        BreakoutNotifier updates = new BreakoutNotifier(this, all);
+        data = all.json("breakout", (main, before, after) -> {
+            if (after.isEmpty()) {
+                ended(BreakoutRoomList.of(before));
+            } else {
+                updates.scheduleUpdate(main);
+            }
+        });
+        all.rooms().listen(updates);
+    }
+
+    /** Destroys the breakout rooms of a meeting that has ended. Every node tries, and the first one succeeds. */
+    private void ended(BreakoutRoomList roomList) {
+        for (BareJid room : roomList.names().keySet()) {
+            meetings()
+                    .timers()
+                    .after(Duration.ZERO, () -> meetings().rooms().destroy(room, "The meeting has ended.", null));
+        }
+    }
+
+    Meetings meetings() {
+        return Objects.requireNonNull(meetings);
+    }
+
+    private JsonData data() {
+        return Objects.requireNonNull(data);
+    }
+
+    /**
+     * Returns the main room that a room belongs to, which may be the room itself. Returns null if it is neither a
+     * meeting nor a breakout room.
+     */
+    public @Nullable BareJid main(BareJid room) {
+        JitsiInstallation setup = meetings().setup(room);
+        if (setup == null || !room.domain().equals(setup.service(label()))) {
+            return meetings().setups().ofMeetings(room.domain()) == null ? null : room;
+        }
+        BareJid companion = BreakoutRoomList.companion(room);
+        return companion == null ? null : setup.meeting(companion);
+    }
+
+    @Override
+    public @Nullable BareJid meeting(BareJid room) {
+        return main(room);
+    }
+
+    BreakoutRoomList roomList(BareJid main) {
+        return BreakoutRoomList.of(data().get(main));
+    }
+
+    @Override
+    public void handle(MeetingRequest request) {
+        BareJid main = main(request.room());
+        String action = String.valueOf(request.element().attribute("type"));
+        if (!request.element().name().equals(TYPE) || main == null) {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
+        } else if (!request.requireModerator()) {
+            return;
+        } else if (action.equals(ACTION + "add")) {
+            add(request, main);
+        } else if (action.equals(ACTION + "remove")) {
+            BareJid room = room(request, main, "breakoutRoomJid");
+            if (room != null) {
+                request.reportFailure(data().chargedTo(request)
+                        .change(
+                                main,
+                                stored -> BreakoutRoomList.of(stored)
+                                        .without(room)
+                                        .put(stored),
+                                change -> meetings().rooms().destroy(change, room, "Breakout room removed.", main)));
+            }
+        } else if (action.equals(ACTION + "rename")) {
+            BareJid room = room(request, main, "breakoutRoomJid");
+            if (room != null) {
+                name(request, main, room);
+            }
+        } else if (action.equals(ACTION + "move-to-room")) {
+            move(request, main);
+        } else {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "unknown breakout room action: " + action));
+        }
+    }
+
+    private void add(MeetingRequest request, BareJid main) {
+        if (roomList(main).names().size() >= MAX_ROOMS) {
+            request.refuse(StanzaError.of(
+                    Condition.RESOURCE_CONSTRAINT, "a meeting may have at most " + MAX_ROOMS + " breakout rooms"));
+        } else {
+            name(request, main, BreakoutRoomList.room(request.setup().companionRoom(main, label())));
+        }
+    }
+
+    private void name(MeetingRequest request, BareJid main, BareJid room) {
+        String subject = request.element().attribute("subject");
+        String name = subject == null ? "" : subject;
+        if (name.length() > MAX_NAME_CHARS) {
+            request.refuse(StanzaError.of(
+                    Condition.NOT_ACCEPTABLE, "the name of a room may have at most " + MAX_NAME_CHARS + " characters"));
+        } else {
+            request.reportFailure(data().chargedTo(request)
+                    .change(
+                            main,
+                            stored ->
+                                    BreakoutRoomList.of(stored).with(room, name).put(stored)));
+            meetings().rooms().subject(room, name);
+        }
+    }
+
+    /**
+     * Returns the breakout room that the attribute names. If there is none, it replies with an error and returns null.
+     */
+    private @Nullable BareJid room(MeetingRequest request, BareJid main, String attribute) {
+        Jid named = Jid.parse(String.valueOf(request.element().attribute(attribute)));
+        if (named instanceof BareJid room && roomList(main).names().containsKey(room)) {
+            return room;
+        }
+        request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "this meeting has no such breakout room"));
+        return null;
+    }
+
+    /** Asks the participant's client to move. The server does not move the participant itself. */
+    private void move(MeetingRequest request, BareJid main) {
+        boolean back = main.toString().equals(request.element().attribute("roomJid"));
+        BareJid target = back ? main : room(request, main, "roomJid");
+        if (target == null) {
+            return;
+        }
+        String participantJid = request.element().attribute("participantJid");
+        for (BareJid room : roomList(main).with(main)) {
+            for (Occupant each : meetings().rooms().occupants(room)) {
+                if (each.jid().toString().equals(participantJid)) {
+                    Map<String, @Nullable Object> event =
+                            Json.of("type", TYPE, "event", ACTION + "move-to-room", "roomJid", target.toString());
+                    meetings().send(this, room, each, Json.message(event));
+                    return;
+                }
+            }
+        }
+        request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the meeting has no participant with this JID"));
+    }
+
+    @Override
+    public RoomRules inMeetings() {
+        return new BreakoutGroupRules(this);
+    }
+
+    @Override
+    public RoomRules ownRooms() {
+        return new BreakoutRules(this);
+    }
+}

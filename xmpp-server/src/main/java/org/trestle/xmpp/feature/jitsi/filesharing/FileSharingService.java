@@ -1,0 +1,140 @@
+package org.trestle.xmpp.feature.jitsi.filesharing;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.MeetingRequest;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Stores the metadata of shared files by file ID. It also stores which participant made the last change, because that
+ * client needs no notification.
+ */
+public final class FileSharingService implements JitsiService {
+    private static final String TYPE = "file-sharing";
+    private static final String FILES = "files";
+    private static final String ID = "fileId";
+    private static final String BY = "by";
+
+    /** The maximum length of the metadata of one file. */
+    private static final int MAX_FILE_CHARS = 4000;
+
+    private @Nullable Meetings meetings;
+    private @Nullable JsonData data;
+
+    @Override
+    public String label() {
+        return "filesharing";
+    }
+
+    @Override
+    public String type() {
+        return TYPE;
+    }
+
+    @Override
+    public void start(Meetings all) {
+        meetings = all;
+        data = all.json(FILES, this::changed);
+        all.rooms().listen(new RoomListener() {
+            @Override
+            public void onJoined(BareJid room, Occupant who, boolean isHere) {
+                if (isHere) {
+                    sendState(room, who);
+                }
+            }
+        });
+    }
+
+    private JsonData data() {
+        return Objects.requireNonNull(data);
+    }
+
+    private static Map<String, @Nullable Object> files(Map<String, @Nullable Object> stored) {
+        return stored.get(FILES) instanceof Map<?, ?> all ? Json.of(all) : Json.of();
+    }
+
+    private void sendState(BareJid room, Occupant newcomer) {
+        Map<String, @Nullable Object> files = files(data().get(room));
+        if (!files.isEmpty()) {
+            send(room, newcomer::equals, Json.of("type", TYPE, "event", "list", FILES, files));
+        }
+    }
+
+    private void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after) {
+        if (!(after.get(BY) instanceof String by)) {
+            return; // The meeting has ended.
+        }
+        Predicate<Occupant> others = each -> !each.nick().equals(by);
+        Map<String, @Nullable Object> gone = files(before);
+        files(after).forEach((id, file) -> {
+            if (file != null && !file.equals(gone.remove(id))) {
+                send(room, others, Json.of("type", TYPE, "event", "add", "file", file));
+            }
+        });
+        gone.keySet().forEach(id -> send(room, others, Json.of("type", TYPE, "event", "remove", ID, id)));
+    }
+
+    private void send(BareJid room, Predicate<Occupant> recipients, Map<String, @Nullable Object> notice) {
+        Objects.requireNonNull(meetings)
+                .send(this, room, recipients.and(each -> !each.nick().equals(Jitsi.FOCUS_NICK)), Json.message(notice));
+    }
+
+    @Override
+    public void handle(MeetingRequest request) {
+        Element element = request.element();
+        String action = element.is(TYPE, Jitsi.NAMESPACE) ? element.attribute("type") : null;
+        String id = element.attribute(ID);
+        StanzaError error = PermissionsService.check(request.sender(), PermissionsService.FILES);
+        if (error != null) {
+            request.refuse(error);
+        } else if ("add".equals(action)) {
+            add(request);
+        } else if ("remove".equals(action) && id != null) {
+            change(request, files -> files.remove(id));
+        } else {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE + ": add, or remove with a " + ID));
+        }
+    }
+
+    private void add(MeetingRequest request) {
+        String text = request.element().text();
+        Map<String, @Nullable Object> file = text.length() <= MAX_FILE_CHARS ? Json.read(text) : null;
+        if (file == null || !(file.get(ID) instanceof String id)) {
+            request.refuse(StanzaError.of(
+                    Condition.BAD_REQUEST, "expected JSON of at most " + MAX_FILE_CHARS + " characters with a " + ID));
+            return;
+        }
+        // Nested values could exceed the depth limit when they are parsed as part of the list.
+        file.values().removeIf(each -> each instanceof Map || each instanceof List);
+        Occupant author = request.sender();
+        file.put("authorParticipantId", author.nick());
+        file.put("authorParticipantJid", author.jid().toString());
+        file.put("authorParticipantName", Jitsi.displayName(author));
+        file.put("conferenceFullName", request.room().toString());
+        change(request, files -> files.put(id, file));
+    }
+
+    private void change(MeetingRequest request, Consumer<Map<String, @Nullable Object>> edit) {
+        request.reportFailure(data().chargedTo(request).change(request.room(), stored -> {
+            Map<String, @Nullable Object> files = files(stored);
+            edit.accept(files);
+            stored.put(FILES, files);
+            stored.put(BY, request.sender().nick());
+        }));
+    }
+}

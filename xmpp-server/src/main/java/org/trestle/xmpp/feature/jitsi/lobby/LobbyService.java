@@ -1,0 +1,112 @@
+package org.trestle.xmpp.feature.jitsi.lobby;
+
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.jitsi.breakout.BreakoutService;
+import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/** The lobby service. A meeting has a lobby while its room is members-only, so the service stores no state. */
+public final class LobbyService implements JitsiService {
+    private final RoomMetadataService metadata;
+    private final BreakoutService breakout;
+    private @Nullable Meetings meetings;
+
+    public LobbyService(RoomMetadataService metadata, BreakoutService breakout) {
+        this.metadata = metadata;
+        this.breakout = breakout;
+    }
+
+    @Override
+    public String label() {
+        return "lobby";
+    }
+
+    @Override
+    public String type() {
+        return "lobbyrooms";
+    }
+
+    @Override
+    public void start(Meetings all) {
+        meetings = all;
+        all.rooms().listen(new RoomListener() {
+            @Override
+            public void onKicked(BareJid room, Occupant occupant, String by, boolean isHere) {
+                if (isHere) {
+                    denied(room, occupant, by);
+                }
+            }
+
+            @Override
+            public void onDestroyed(BareJid room) {
+                BareJid lobby = of(room);
+                if (lobby != null && all.rooms().exists(lobby)) {
+                    all.timers().after(Duration.ZERO, () -> all.rooms().destroy(lobby, "The meeting has ended.", null));
+                }
+            }
+        });
+    }
+
+    Meetings meetings() {
+        return Objects.requireNonNull(meetings);
+    }
+
+    /** Returns the JID of a meeting's lobby, whether or not it exists. Returns null if the room is not a meeting. */
+    @Nullable
+    BareJid of(BareJid meeting) {
+        JitsiInstallation setup = meetings().setups().ofMeetings(meeting.domain());
+        return setup == null ? null : setup.companionRoom(meeting, label());
+    }
+
+    /** Returns the meeting that a lobby belongs to, or null if the room is not a lobby. */
+    @Override
+    public @Nullable BareJid meeting(BareJid lobby) {
+        JitsiInstallation setup = meetings().setup(lobby);
+        return setup != null && lobby.domain().equals(setup.service(label())) ? setup.meeting(lobby) : null;
+    }
+
+    private void denied(BareJid lobby, Occupant occupant, String by) {
+        BareJid meeting = meeting(lobby);
+        Occupant moderator = meetings().rooms().occupants(lobby).stream()
+                .filter(each -> each.nick().equals(by))
+                .findFirst()
+                .orElse(null);
+        Occupant there =
+                meeting == null || moderator == null ? null : meetings().rooms().occupant(meeting, moderator.session());
+        if (meeting != null && there != null) {
+            Element notice = decision("LOBBY-ACCESS-DENIED", lobby, occupant);
+            meetings().timers().after(Duration.ZERO, () -> meetings().rooms().broadcast(meeting, there, notice));
+        }
+    }
+
+    /** Builds the notification that a waiting user has been admitted or rejected. */
+    static Element decision(String event, BareJid lobby, Occupant occupant) {
+        return Json.message(json -> {
+            json.writeStringField("type", "lobby-notify");
+            json.writeStringField("event", event);
+            json.writeStringField("value", lobby + "/" + occupant.nick());
+            json.writeStringField("name", Jitsi.displayName(occupant));
+        });
+    }
+
+    @Override
+    public RoomRules inMeetings() {
+        return new LobbyAdmissionRules(this, metadata, breakout);
+    }
+
+    @Override
+    public RoomRules ownRooms() {
+        return new LobbyRules(this);
+    }
+}

@@ -1,0 +1,62 @@
+package org.trestle.xmpp.feature.jitsi.metadata;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import org.trestle.xmpp.feature.ExternalServices.Login;
+import org.trestle.xmpp.feature.ExternalServices.Service;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
+ * because the client does not request them separately.
+ */
+record MetadataJoinRules(RoomMetadataService service, Meetings meetings, JsonData data) implements RoomRules {
+
+    @Override
+    public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
+        return meetings.message(service, room, newcomer, Json.message(room, json -> {
+            json.writeStringField("type", RoomMetadataService.TYPE);
+            json.writeObjectFieldStart("metadata");
+            for (var each : data.get(room).entrySet()) {
+                json.writeFieldName(each.getKey());
+                Json.write(json, each.getValue());
+            }
+            services(json, newcomer.jid().bare().toString());
+            json.writeEndObject();
+        }));
+    }
+
+    private void services(JsonGenerator json, String name) throws IOException {
+        var logins = meetings.services().logins(name);
+        json.writeArrayFieldStart("services");
+        for (Service each : meetings.services().services()) {
+            Login login = each.type().equals("stun") ? null : logins.of(each);
+            if (login == null && !each.type().equals("stun")) {
+                continue; // A TURN server is useless without credentials.
+            }
+            json.writeStartObject();
+            json.writeStringField("type", each.type());
+            json.writeStringField("transport", each.transport());
+            json.writeStringField("host", each.host());
+            json.writeStringField("port", Integer.toString(each.port()));
+            if (login != null) {
+                json.writeStringField("restricted", "1");
+                json.writeStringField("username", login.username());
+                json.writeStringField("password", login.password());
+                if (login.expires() != null) {
+                    json.writeStringField("expires", DateTimeFormatter.ISO_INSTANT.format(login.expires()));
+                }
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+}

@@ -1,0 +1,99 @@
+package org.trestle.xmpp.feature.jitsi.metadata;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.MeetingRequest;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** Stores the metadata object of each meeting, and sends every change to all occupants, including the focus. */
+public final class RoomMetadataService implements JitsiService {
+    static final String TYPE = "room_metadata";
+
+    /** The keys that only the server may set, because the focus trusts them. */
+    private static final Set<String> SERVER_KEYS = Set.of(
+            "allownersEnabled",
+            "asyncTranscription",
+            "audioTranslationRequests",
+            "conferencePresetsServiceEnabled",
+            "dialinEnabled",
+            "lobbyEnabled",
+            "moderators",
+            "participants",
+            "participantsSoftLimit",
+            "services",
+            "transcriberType",
+            "transcription",
+            "translation",
+            "visitorsEnabled");
+
+    private @Nullable Meetings meetings;
+    private @Nullable JsonData data;
+
+    @Override
+    public String label() {
+        return "metadata";
+    }
+
+    @Override
+    public String type() {
+        return TYPE;
+    }
+
+    @Override
+    public void start(Meetings all) {
+        meetings = all;
+        data = all.json("metadata", (room, before, after) -> {
+            if (!after.isEmpty()) { // Empty means that the meeting has ended.
+                all.send(this, room, who -> true, Json.message(room, json -> {
+                    json.writeStringField("type", TYPE);
+                    json.writeFieldName("metadata");
+                    Json.write(json, after);
+                }));
+            }
+        });
+    }
+
+    private JsonData data() {
+        return Objects.requireNonNull(data);
+    }
+
+    @Override
+    public RoomRules inMeetings() {
+        return new MetadataJoinRules(this, Objects.requireNonNull(meetings), data());
+    }
+
+    @Override
+    public void handle(MeetingRequest request) {
+        Map<String, @Nullable Object> update = request.element().name().equals(TYPE)
+                ? Json.read(request.element().text())
+                : null;
+        if (update == null || !(update.get("key") instanceof String key) || update.get("data") == null) {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE + " with JSON: key and data"));
+        } else if (SERVER_KEYS.contains(key)) {
+            request.refuse(StanzaError.of(Condition.NOT_ALLOWED, "only the server may set " + key));
+        } else if (request.requireModerator()) {
+            request.reportFailure(
+                    data().chargedTo(request).change(request.room(), now -> now.put(key, update.get("data"))));
+        }
+    }
+
+    public Map<String, @Nullable Object> get(BareJid room) {
+        return data().get(room);
+    }
+
+    /** Adds an edit of the metadata to a change that another service makes. */
+    public void change(Change.Builder change, BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
+        data().change(change, room, edit);
+    }
+}

@@ -1,0 +1,127 @@
+package org.trestle.xmpp.feature.jitsi.speakerstats;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.jitsi.Jitsi;
+import org.trestle.xmpp.feature.jitsi.JitsiService;
+import org.trestle.xmpp.feature.jitsi.Json;
+import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.MeetingRequest;
+import org.trestle.xmpp.feature.jitsi.Meetings;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Accumulates speaking times. The dominant speaker's own client reports each turn. Participants who are present compute
+ * the totals themselves, so only joining participants receive them.
+ */
+public final class SpeakerStatsService implements JitsiService {
+    private static final String TYPE = "speakerstats";
+
+    private @Nullable Meetings meetings;
+    private @Nullable JsonData data;
+
+    @Override
+    public String label() {
+        return "speakerstats";
+    }
+
+    @Override
+    public String type() {
+        return TYPE;
+    }
+
+    @Override
+    public void start(Meetings all) {
+        meetings = all;
+        data = all.json("speaker-stats", (room, before, after) -> {});
+        all.rooms().listen(new RoomListener() {
+            @Override
+            public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
+                if (isHere && !occupant.nick().equals(Jitsi.FOCUS_NICK)) {
+                    sendState(room, occupant);
+                }
+            }
+
+            /**
+             * Runs on every node, because the speaker's node may have failed. Only the first attempt changes the row.
+             */
+            @Override
+            public void onLeft(BareJid room, Occupant occupant, boolean isHere) {
+                if (SpeakerTime.of(data().get(room), occupant.nick()).speaks()) {
+                    long now = now();
+                    all.timers()
+                            .after(
+                                    Duration.ZERO,
+                                    () -> data().change(room, stored -> silence(stored, occupant.nick(), now)));
+                }
+            }
+        });
+    }
+
+    private JsonData data() {
+        return Objects.requireNonNull(data);
+    }
+
+    private long now() {
+        return Objects.requireNonNull(meetings).timers().now().toEpochMilli();
+    }
+
+    @Override
+    public void handle(MeetingRequest request) {
+        if (request.element().name().equals("faceLandmarks")) {
+            return; // Facial expressions are not stored; clients work without them.
+        }
+        if (!request.element().name().equals(TYPE)) {
+            request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
+            return;
+        }
+        long now = now();
+        boolean silent = "true".equals(request.element().attribute("silence"));
+        String nick = request.sender().nick();
+        request.reportFailure(data().chargedTo(request).change(request.room(), stored -> {
+            silence(stored, now);
+            SpeakerTime.of(stored, nick)
+                    .withName(Jitsi.displayName(request.sender()))
+                    .since(silent ? 0 : now)
+                    .put(stored, nick);
+        }));
+    }
+
+    /** Ends the current turn of every speaker. */
+    private static void silence(Map<String, @Nullable Object> stored, long now) {
+        List.copyOf(stored.keySet()).forEach(nick -> silence(stored, nick, now));
+    }
+
+    private static void silence(Map<String, @Nullable Object> stored, String nick, long now) {
+        SpeakerTime speaker = SpeakerTime.of(stored, nick);
+        if (speaker.speaks()) {
+            speaker.until(now).put(stored, nick);
+        }
+    }
+
+    private void sendState(BareJid room, Occupant newcomer) {
+        Map<String, @Nullable Object> stored = data().get(room);
+        long now = now();
+        if (!stored.isEmpty()) {
+            Objects.requireNonNull(meetings).send(this, room, newcomer::equals, Json.message(json -> {
+                json.writeStringField("type", TYPE);
+                json.writeObjectFieldStart("users");
+                for (String nick : stored.keySet()) {
+                    SpeakerTime speaker = SpeakerTime.of(stored, nick).until(now);
+                    json.writeObjectFieldStart(nick);
+                    json.writeStringField("displayName", speaker.name());
+                    json.writeNumberField("totalDominantSpeakerTime", speaker.total());
+                    json.writeEndObject();
+                }
+                json.writeEndObject();
+            }));
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package org.trestle.xmpp.feature.last;
+
+import io.micrometer.core.instrument.Counter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.LastSeen;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.Role;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.FeatureServices;
+
+/**
+ * Collects the logins and final logouts on this node, and the logouts that a lost node could not record, and commits
+ * them in batches. It commits at most one change of {@link #MAX_BATCH_ACCOUNTS} accounts per {@link #PERIOD}, regardless of the
+ * login rate.
+ */
+final class LastActivityRecorder implements Directory.Listener {
+    static final Duration PERIOD = Duration.ofSeconds(5);
+
+    /**
+     * How long each node remembers a logout locally. This is much longer than it takes to reach the replicated table.
+     */
+    static final Duration LOCAL_RETENTION = Duration.ofMinutes(2);
+
+    /** The maximum number of accounts in one change. */
+    static final int MAX_BATCH_ACCOUNTS = 500;
+
+    /** The maximum number of accounts that wait to be committed. Further updates are dropped and counted. */
+    static final int MAX_PENDING_ACCOUNTS = 20_000;
+
+    /**
+     * {@code lost} means that the session's node was lost. All other nodes observe that, and only the leader commits
+     * it.
+     */
+    private record Update(LastSeen seen, boolean lost) {}
+
+    private final FeatureServices site;
+    private final Map<String, Update> waiting = new ConcurrentHashMap<>();
+    /** The recent final logouts on any node, kept until they are certain to be in the table. */
+    private final Map<String, Instant> recentLogouts = new ConcurrentHashMap<>();
+
+    private final Counter dropped;
+    private final TaskMonitor monitor;
+    private volatile boolean open = true;
+    private volatile Timers.@Nullable Timer timer;
+
+    LastActivityRecorder(FeatureServices site) {
+        this.site = site;
+        this.dropped = site.registry().counter("xmpp.last.dropped");
+        this.monitor = new TaskMonitor("last-activity", site.registry());
+        arm();
+    }
+
+    @Override
+    public void bound(Binding binding) {
+        if (binding.node().equals(site.cluster().self())) {
+            enqueue(binding.account(), new Update(new LastSeen(now(), null), false));
+        }
+    }
+
+    @Override
+    public void unbound(Binding binding, Directory.Cause cause) {
+        boolean lost = cause == Directory.Cause.NODE_LOST;
+        boolean last = site.cluster().directory().bindings(binding.account()).isEmpty();
+        if (last && (recentLogouts.size() < MAX_PENDING_ACCOUNTS || recentLogouts.containsKey(binding.account()))) {
+            recentLogouts.put(binding.account(), now());
+        }
+        if (last && (lost || binding.node().equals(site.cluster().self()))) {
+            enqueue(binding.account(), new Update(new LastSeen(null, now()), lost));
+        }
+    }
+
+    private Instant now() {
+        return site.timers().now();
+    }
+
+    private void enqueue(String account, Update update) {
+        if (waiting.size() >= MAX_PENDING_ACCOUNTS && !waiting.containsKey(account)) {
+            dropped.increment();
+            return;
+        }
+        waiting.merge(account, update, (old, now) -> new Update(old.seen.merge(now.seen), old.lost && now.lost));
+    }
+
+    private void arm() {
+        timer = site.timers().after(PERIOD, () -> {
+            if (open) {
+                write();
+                Instant old = now().minus(LOCAL_RETENTION);
+                recentLogouts.values().removeIf(old::isAfter);
+                arm();
+            }
+        });
+    }
+
+    private void write() {
+        if (waiting.isEmpty() || !site.cluster().serving()) {
+            return;
+        }
+        boolean leads = site.cluster().status().role() == Role.LEADER;
+        Map<String, Update> batch = new ConcurrentHashMap<>();
+        Change.Builder change = Change.of();
+        for (String account : List.copyOf(waiting.keySet())) {
+            Update update = waiting.remove(account);
+            if (update == null || (update.lost && !leads) || !site.accounts().exists(account)) {
+                continue;
+            }
+            LastSeen.of(site.cluster().tables(), account).merge(update.seen).write(change, account);
+            batch.put(account, update);
+            if (batch.size() == MAX_BATCH_ACCOUNTS) {
+                break;
+            }
+        }
+        if (batch.isEmpty()) {
+            monitor.succeeded();
+        } else {
+            monitor.watch(site.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
+                if (failed != null) {
+                    batch.forEach((account, old) ->
+                            waiting.merge(account, old, (now, same) -> new Update(old.seen.merge(now.seen), now.lost)));
+                }
+            });
+        }
+    }
+
+    /**
+     * Returns when the last session of the account ended, from local observation or from the table, or null if it is
+     * unknown.
+     */
+    @Nullable
+    Instant logout(String account) {
+        Instant seen = recentLogouts.get(account);
+        return seen == null ? LastSeen.of(site.cluster().tables(), account).logout() : seen;
+    }
+
+    /** Returns the number of accounts that wait to be committed. */
+    int size() {
+        return waiting.size();
+    }
+
+    void close() {
+        open = false;
+        Timers.Timer armed = timer;
+        if (armed != null) {
+            armed.cancel();
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package org.trestle.xmpp.feature.muc.archive;
+
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.protocol.ResultSetPage;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.form.Field.Kind;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** Selects the messages that match an archive query (XEP-0313 4.1). */
+final class ArchiveFilter {
+    private static final String VALIDATE = "http://jabber.org/protocol/xdata-validate";
+
+    private ArchiveFilter() {}
+
+    /** Returns the form that lists the supported filter fields. */
+    static Element form() {
+        List<Field> fields = new ArrayList<>(List.of(Field.of(Kind.JID_SINGLE, "with", null)));
+        List.of("start", "end", "before-id", "after-id")
+                .forEach(name -> fields.add(Field.of(Kind.TEXT_SINGLE, name, null)));
+        Element.Builder form = Element.of("x", DataForm.NAMESPACE).attribute("type", "form");
+        DataForm.of(DataForm.Type.FORM, ArchiveFeature.NAMESPACE, null, null, fields)
+                .element()
+                .children()
+                .forEach(form::child);
+        Element any = Element.of("validate", VALIDATE)
+                .attribute("datatype", "xs:string")
+                .child("open")
+                .build();
+        Element ids = Element.of("field", DataForm.NAMESPACE)
+                .attribute("type", Kind.LIST_MULTI.typeName())
+                .attribute("var", "ids")
+                .child(any)
+                .build();
+        return form.child(ids).build();
+    }
+
+    static Predicate<ArchivedMessage> of(Element query, List<ArchivedMessage> all) throws RoomException {
+        Element x = query.child("x", DataForm.NAMESPACE);
+        if (x == null) {
+            return each -> true;
+        }
+        DataForm form = RoomException.ifNull(DataForm.read(x), Condition.BAD_REQUEST, "the data form is malformed");
+        List<String> ids = all.stream().map(ArchivedMessage::id).toList();
+        Map<String, Predicate<ArchivedMessage>> conditions = new HashMap<>();
+        for (Field field : form.fields()) {
+            if (!field.values().isEmpty() && !field.values().get(0).isEmpty()) {
+                RoomException.when(
+                        conditions.put(field.var(), condition(field, ids)) != null,
+                        Condition.BAD_REQUEST,
+                        "a field may occur only once in the form");
+            }
+        }
+        return each -> conditions.values().stream().allMatch(condition -> condition.test(each));
+    }
+
+    private static Predicate<ArchivedMessage> condition(Field field, List<String> ids) throws RoomException {
+        String value = field.values().get(0);
+        return switch (field.var()) {
+            case DataForm.FORM_TYPE -> {
+                RoomException.when(
+                        !value.equals(ArchiveFeature.NAMESPACE),
+                        Condition.BAD_REQUEST,
+                        "the form has the wrong FORM_TYPE");
+                yield each -> true;
+            }
+            case "with" ->
+                from(RoomException.ifNull(
+                        Jid.parse(value), Condition.JID_MALFORMED, "the field with must contain a valid JID"));
+            case "start" -> between(time(value), Instant.MAX);
+            case "end" -> between(Instant.MIN, time(value));
+            case "before-id" -> among(ids.subList(0, ResultSetPage.indexOf(ids, value)));
+            case "after-id" -> among(ids.subList(ResultSetPage.indexOf(ids, value) + 1, ids.size()));
+            case "ids" -> {
+                for (String id : field.values()) {
+                    ResultSetPage.indexOf(ids, id);
+                }
+                yield among(field.values());
+            }
+            default ->
+                throw new RoomException(
+                        Condition.FEATURE_NOT_IMPLEMENTED, "the archive does not support this filter field");
+        };
+    }
+
+    private static Predicate<ArchivedMessage> among(List<String> ids) {
+        Set<String> wanted = Set.copyOf(ids);
+        return each -> wanted.contains(each.id());
+    }
+
+    private static Predicate<ArchivedMessage> between(Instant start, Instant end) {
+        return each -> !each.at().isBefore(start) && !each.at().isAfter(end);
+    }
+
+    /** Matches the sender's occupant JID, or the real JID if the reader may see it. */
+    private static Predicate<ArchivedMessage> from(Jid wanted) {
+        return each -> is(wanted, each.message().from()) || is(wanted, each.sender());
+    }
+
+    private static boolean is(Jid wanted, @Nullable Jid sender) {
+        return sender != null && (wanted.equals(sender) || wanted.equals(sender.bare()));
+    }
+
+    private static Instant time(String text) throws RoomException {
+        try {
+            return Instant.parse(text.trim());
+        } catch (DateTimeParseException unreadable) {
+            throw new RoomException(Condition.BAD_REQUEST, "a time must have the format 2026-01-31T12:00:00Z");
+        }
+    }
+}

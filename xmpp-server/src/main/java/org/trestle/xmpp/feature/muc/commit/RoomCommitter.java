@@ -1,0 +1,317 @@
+package org.trestle.xmpp.feature.muc.commit;
+
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.RoomWriter;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.CommitErrors;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Commits room changes to the log, and retries them after conflicts. A sender's next stanza waits until the sender's
+ * previous change has been committed, because it may depend on that change. Groupchat messages do not wait for each
+ * other. All methods are called on the sender's event loop.
+ */
+public final class RoomCommitter {
+    /** A request is refused after this many consecutive conflicts. */
+    private static final int MAX_ATTEMPTS = 20;
+
+    /** Senders get backpressure while this node has more than this many uncommitted messages. */
+    private static final int MAX_IN_FLIGHT_MESSAGES = 500;
+
+    /**
+     * The milliseconds between two batches of messages. A large room uses the longer period, because its occupants
+     * receive all messages of a log entry in one write.
+     */
+    private static final int BATCH_PERIOD_MILLIS = 5;
+
+    private static final int LARGE_ROOM_PERIOD_MILLIS = 20;
+
+    /** Computes a change from the current state of the room. Returns null if nothing changes. */
+    public interface Decision {
+        @Nullable
+        Change decide() throws RoomException;
+    }
+
+    private static final CompletionStage<Void> NOTHING = CompletableFuture.completedFuture(null);
+
+    private final Tables tables;
+    private final StanzaRouter router;
+    private final RoomBatcher batcher;
+    private final RoomWriter writer;
+    private final RoomBacklog backlog;
+    private final Map<String, CompletableFuture<Void>> pendingBySender = new ConcurrentHashMap<>();
+    private final AtomicInteger inFlight = new AtomicInteger();
+
+    public RoomCommitter(
+            Tables tables, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklog backlog) {
+        this.writer = writer;
+        this.backlog = backlog;
+        this.tables = tables;
+        this.router = router;
+        this.batcher = batcher;
+    }
+
+    /** Refuses a stanza if too many are waiting already. */
+    public void admit(Stanza stanza, Endpoint sender) throws RoomException {
+        backlog.admit(stanza, sender);
+    }
+
+    /** Commits a change after the sender's earlier requests. {@code done} runs when it has been applied. */
+    public void change(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+        enqueue(stanza, sender, decision, done, this::attemptNow);
+    }
+
+    /** Like {@link #change}, for a request to join a room, which must be admitted first. */
+    public void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
+        enqueue(
+                stanza,
+                sender,
+                decision,
+                () -> {},
+                (arrived, by, enters, entered, completed) -> joins.schedule(
+                        room,
+                        arrived,
+                        by,
+                        completed,
+                        () -> attemptNow(arrived, by, enters, entered, completed),
+                        refused -> refuse(arrived, by, refused)));
+    }
+
+    /**
+     * Like {@link #change}, for changes that affect other users. The change is computed after this node has caught up
+     * with joins through other nodes, and {@code done} runs when every reachable node has applied it.
+     */
+    public void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
+        Runnable awaitAllNodes =
+                () -> tables.awaitAppliedEverywhere().whenComplete((there, lost) -> sender.runLater(done));
+        enqueue(stanza, sender, decision, awaitAllNodes, this::catchUp);
+    }
+
+    /** Starts the first attempt of a change. */
+    private interface FirstAttempt {
+        void run(Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed);
+    }
+
+    private void enqueue(Stanza stanza, Endpoint sender, Decision decision, Runnable done, FirstAttempt submit) {
+        CompletableFuture<Void> completed = new CompletableFuture<>();
+        backlog.track(stanza, sender, completed);
+        Runnable thenComplete = () -> {
+            done.run();
+            completed.complete(null);
+        };
+        enqueue(sender, () -> {
+            submit.run(stanza, sender, decision, thenComplete, completed);
+            return completed;
+        });
+    }
+
+    private void attemptNow(
+            Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
+        attempt(stanza, sender, decision, done, completed, 1);
+    }
+
+    /**
+     * Catches up with the log before the attempt. Another node may already have applied more, such as the creation of
+     * the room.
+     */
+    private void catchUp(
+            Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
+        tables.barrier()
+                .whenComplete((caughtUp, failed) ->
+                        sender.runLater(() -> attempt(stanza, sender, decision, done, completed, 2)));
+    }
+
+    private void attempt(
+            Stanza stanza,
+            Endpoint sender,
+            Decision decision,
+            Runnable done,
+            CompletableFuture<Void> completed,
+            int number) {
+        CompletionStage<Tables.Outcome> written;
+        batcher.flush(sender.loop());
+        try {
+            written = write(sender, decision, change -> writer.committed(change, sender.commit(tables, change)));
+        } catch (RoomException refused) {
+            if (number == 1) {
+                catchUp(stanza, sender, decision, done, completed);
+                return;
+            }
+            refuse(stanza, sender, refused);
+            completed.complete(null);
+            return;
+        }
+        if (written == null) {
+            done.run();
+            return;
+        }
+        written.whenComplete((outcome, failed) -> sender.runLater(() -> {
+            if (failed != null) {
+                refuse(
+                        stanza,
+                        sender,
+                        new RoomException(CommitErrors.error(failed, "the cluster did not answer; try again")));
+                completed.complete(null);
+            } else if (outcome.applied()) {
+                done.run();
+            } else if (number < MAX_ATTEMPTS) {
+                attempt(stanza, sender, decision, done, completed, number + 1);
+            } else {
+                refuse(
+                        stanza,
+                        sender,
+                        new RoomException(
+                                Condition.RESOURCE_CONSTRAINT, "too many concurrent changes to this room; try again"));
+                completed.complete(null);
+            }
+        }));
+    }
+
+    /** Computes and submits the change. Returns null if nothing changes. */
+    private @Nullable CompletionStage<Tables.Outcome> write(
+            Endpoint sender, Decision decision, Function<Change, CompletionStage<Tables.Outcome>> submit)
+            throws RoomException {
+        try {
+            Change change = decision.decide();
+            return change == null ? null : writer.admit(change, sender.priority(), sender.id(), submit);
+        } catch (IllegalArgumentException | UncheckedIOException tooLong) {
+            throw tooLong();
+        }
+    }
+
+    private static RoomException tooLong() {
+        return new RoomException(Condition.POLICY_VIOLATION, "this stanza is too large for a room");
+    }
+
+    /** Commits a message in one batch with the other messages that arrive at about the same time. */
+    private CompletionStage<Tables.Outcome> commit(Change change, Endpoint sender, boolean largeRoom) {
+        CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
+        batcher.add(sender.loop(), () -> {
+            try {
+                writer.committed(change, sender.commit(tables, change)).whenComplete((outcome, failed) -> {
+                    if (failed == null) {
+                        written.complete(outcome);
+                    } else {
+                        written.completeExceptionally(failed);
+                    }
+                });
+            } catch (IllegalArgumentException | UncheckedIOException tooLong) {
+                written.completeExceptionally(tooLong());
+            }
+        });
+        batcher.schedule(sender.loop(), largeRoom ? LARGE_ROOM_PERIOD_MILLIS : BATCH_PERIOD_MILLIS);
+        return written;
+    }
+
+    /** Commits a groupchat message immediately, unless an earlier request of its sender is still pending. */
+    public void commitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
+        if (pendingBySender.containsKey(sender.id())) {
+            CompletableFuture<Void> committed = new CompletableFuture<>();
+            backlog.track(stanza, sender, committed);
+            enqueue(sender, () -> {
+                submitMessage(stanza, sender, largeRoom, decision)
+                        .whenComplete((done, failed) -> committed.complete(null));
+                return CompletableFuture.completedFuture(null);
+            });
+        } else {
+            backlog.track(stanza, sender, submitMessage(stanza, sender, largeRoom, decision));
+        }
+    }
+
+    /** A part of the handling of a stanza that commits nothing. */
+    public interface Step {
+        void run() throws RoomException;
+    }
+
+    /** Runs a step immediately, or after the sender's pending requests, on which it may depend. */
+    public void inOrder(Stanza stanza, Endpoint sender, Step step) throws RoomException {
+        if (!pendingBySender.containsKey(sender.id())) {
+            step.run();
+            return;
+        }
+        CompletableFuture<Void> handled = new CompletableFuture<>();
+        backlog.track(stanza, sender, handled);
+        enqueue(sender, () -> {
+            try {
+                if (!sender.willResend()) {
+                    step.run();
+                }
+            } catch (RoomException refused) {
+                refuse(stanza, sender, refused);
+            }
+            handled.complete(null);
+            return NOTHING;
+        });
+    }
+
+    private CompletionStage<?> submitMessage(Stanza stanza, Endpoint sender, boolean largeRoom, Decision decision) {
+        CompletionStage<Tables.Outcome> written;
+        try {
+            written = write(sender, decision, change -> commit(change, sender, largeRoom));
+        } catch (RoomException refused) {
+            refuse(stanza, sender, refused);
+            return NOTHING;
+        }
+        if (written == null) {
+            return NOTHING;
+        }
+        boolean overLimit = inFlight.incrementAndGet() > MAX_IN_FLIGHT_MESSAGES;
+        if (overLimit) {
+            sender.hold(written);
+        }
+        written.whenComplete((outcome, failed) -> {
+            inFlight.decrementAndGet();
+            if (overLimit) {
+                sender.release(written);
+            }
+            if (failed != null) {
+                RoomException error = failed instanceof RoomException refused
+                        ? refused
+                        : new RoomException(CommitErrors.error(failed, "the cluster did not answer; try again"));
+                sender.onLoop(() -> refuse(stanza, sender, error));
+            }
+        });
+        return written;
+    }
+
+    private void enqueue(Endpoint sender, Supplier<CompletionStage<Void>> work) {
+        pendingBySender.compute(sender.id(), (id, before) -> {
+            CompletableFuture<Void> now = new CompletableFuture<>();
+            Runnable begin =
+                    () -> sender.runLater(() -> work.get().whenComplete((done, failed) -> completed(sender, now)));
+            if (before == null) {
+                begin.run();
+            } else {
+                before.whenComplete((done, failed) -> begin.run());
+            }
+            return now;
+        });
+    }
+
+    private void completed(Endpoint sender, CompletableFuture<Void> now) {
+        pendingBySender.remove(sender.id(), now);
+        now.complete(null);
+    }
+
+    public void refuse(Stanza stanza, Endpoint sender, RoomException refused) {
+        Stanza error = sender.willResend() ? null : refused.errorReply(stanza);
+        if (error != null && sender.deliver(error, null) == Endpoint.Delivery.CLOSED) {
+            router.route(error, null);
+        }
+    }
+}

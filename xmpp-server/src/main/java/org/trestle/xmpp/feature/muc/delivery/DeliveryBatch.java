@@ -1,0 +1,83 @@
+package org.trestle.xmpp.feature.muc.delivery;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * A batch of consecutive events for the same recipients on one event loop. All events are written to one recipient
+ * before the next, while its connection is in the CPU cache. Filled on the thread that applies the log, and then run on
+ * the event loop.
+ */
+final class DeliveryBatch implements Runnable {
+    record Recipient(Occupant occupant, Endpoint endpoint) {}
+
+    /**
+     * @param stanzas one stanza per recipient, with null for a recipient that gets none; or a single stanza for all
+     *     recipients
+     */
+    private record Event(
+            @Nullable Stanza[] stanzas,
+            long entry,
+            int position,
+            @Nullable Jid author) {
+        @Nullable
+        Stanza to(int recipient) {
+            return stanzas[stanzas.length == 1 ? 0 : recipient];
+        }
+    }
+
+    private final List<Recipient> recipients;
+    private final RouteHooks hooks;
+    private final List<Event> events = new ArrayList<>();
+
+    DeliveryBatch(List<Recipient> recipients, RouteHooks hooks) {
+        this.recipients = recipients;
+        this.hooks = hooks;
+    }
+
+    /** Adds an event. Its stanzas are built now, while the room's state matches this position in the log. */
+    DeliveryBatch add(RoomDelivery.StanzaFactory factory, long entry, int position, @Nullable Jid author) {
+        Stanza[] stanzas = new Stanza[factory instanceof RoomDelivery.SharedMessage ? 1 : recipients.size()];
+        for (int i = 0; i < stanzas.length; i++) {
+            stanzas[i] = factory.to(recipients.get(i).occupant);
+        }
+        events.add(new Event(stanzas, entry, position, author));
+        return this;
+    }
+
+    /**
+     * Adds the recipient's address. This is done on the recipient's loop, because objects built on another core cause
+     * cache misses.
+     */
+    static @Nullable Stanza addressed(@Nullable Stanza stanza, Occupant occupant) {
+        return stanza instanceof Message message && message.to() == null ? message.withTo(occupant.jid()) : stanza;
+    }
+
+    int size() {
+        return events.size();
+    }
+
+    @Override
+    public void run() {
+        for (int i = 0; i < recipients.size(); i++) {
+            Endpoint recipient = recipients.get(i).endpoint;
+            Occupant occupant = recipients.get(i).occupant;
+            for (Event event : events) {
+                Stanza stanza = addressed(event.to(i), occupant);
+                if (stanza != null && hooks.applyFilters(stanza, null) == null) {
+                    recipient.deliverFromLog(stanza, event.entry, event.position, event.author);
+                }
+            }
+            if (events.size() >= RoomBatcher.FULL_BATCH_TASKS) {
+                recipient.stream().flush(); // The next recipient can then reuse the buffer.
+            }
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package org.trestle.xmpp.feature.muc.delivery;
+
+import io.netty.channel.EventLoop;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Batches event loop tasks that are cheaper together: several messages share one log entry, and one system call per
+ * recipient. Each loop has one FIFO queue. A task does not wait if the queue has been idle, or if enough tasks for a
+ * batch are queued.
+ */
+public final class RoomBatcher {
+    private static final Logger LOG = LoggerFactory.getLogger(RoomBatcher.class);
+
+    private static final long LONG_AGO_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /** After this time the remaining tasks are scheduled again, so that the loop reads and writes its connections in between. */
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /**
+     * This many tasks amortize the cost of a batch. Waiting for more would save little, and would slow down a sender
+     * that waits for its own message to be reflected.
+     */
+    static final int FULL_BATCH_TASKS = 8;
+
+    private final LongSupplier nanos;
+    private final Consumer<Runnable> batchRunner;
+    private final Map<EventLoop, LoopQueue> queues = new ConcurrentHashMap<>();
+
+    /** @param batchRunner wraps the execution of each batch */
+    public RoomBatcher(LongSupplier nanos, Consumer<Runnable> batchRunner) {
+        this.nanos = nanos;
+        this.batchRunner = batchRunner;
+    }
+
+    /** Appends a task to the loop's queue. It runs with the next batch, which the caller must schedule. */
+    public void add(EventLoop loop, Runnable task) {
+        add(loop, task, 1);
+    }
+
+    /** Appends a task that counts as {@code count} tasks. */
+    void add(EventLoop loop, Runnable task, int count) {
+        LoopQueue queue = queue(loop);
+        queue.waiting.add(task);
+        queue.added.addAndGet(count);
+    }
+
+    /**
+     * Schedules a batch. It runs immediately, unless one has just run and few tasks are queued.
+     *
+     * @param period the milliseconds between two batches
+     */
+    public void schedule(EventLoop loop, int period) {
+        queue(loop).schedule(TimeUnit.MILLISECONDS.toNanos(period));
+    }
+
+    /** Appends a task that may be delayed by up to {@code millis}. A later task may cause it to run earlier. */
+    public void within(EventLoop loop, int millis, Runnable task) {
+        LoopQueue queue = queue(loop);
+        queue.waiting.add(task);
+        queue.scheduleWithin(millis);
+    }
+
+    /** Appends a task and runs the queue without delay. */
+    void now(EventLoop loop, Runnable task) {
+        LoopQueue queue = queue(loop);
+        queue.waiting.add(task);
+        queue.after(0, queue);
+    }
+
+    /** Runs all queued tasks. Must be called on that loop. */
+    public void flush(EventLoop loop) {
+        LoopQueue queue = queue(loop);
+        if (!queue.waiting.isEmpty()) {
+            batchRunner.accept(queue::flush);
+        }
+    }
+
+    private LoopQueue queue(EventLoop loop) {
+        return queues.computeIfAbsent(loop, LoopQueue::new);
+    }
+
+    private final class LoopQueue implements Runnable {
+        private final EventLoop loop;
+        private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+        private final AtomicInteger added = new AtomicInteger();
+        private final AtomicBoolean scheduled = new AtomicBoolean();
+        private final AtomicBoolean scheduledWithin = new AtomicBoolean();
+        private volatile long last = nanos.getAsLong() - LONG_AGO_NANOS;
+
+        LoopQueue(EventLoop loop) {
+            this.loop = loop;
+        }
+
+        void schedule(long period) {
+            if (added.get() >= FULL_BATCH_TASKS) {
+                added.set(0);
+                after(0, this::begin);
+            } else if (scheduled.compareAndSet(false, true)) {
+                after(last + period - nanos.getAsLong(), this::scheduled);
+            }
+        }
+
+        void scheduleWithin(int millis) {
+            if (scheduledWithin.compareAndSet(false, true)) {
+                after(TimeUnit.MILLISECONDS.toNanos(millis), () -> {
+                    scheduledWithin.set(false);
+                    run();
+                });
+            }
+        }
+
+        private void after(long pause, Runnable task) {
+            try {
+                if (pause > 0) {
+                    loop.schedule(task, pause, TimeUnit.NANOSECONDS);
+                } else {
+                    loop.execute(task);
+                }
+            } catch (RejectedExecutionException stopped) {
+                // The node is shutting down, and these streams close with it.
+            }
+        }
+
+        /** Starts the scheduled batch. Tasks that are added from now on schedule a new one. */
+        private void scheduled() {
+            scheduled.set(false);
+            begin();
+        }
+
+        private void begin() {
+            added.set(0);
+            last = nanos.getAsLong();
+            run();
+        }
+
+        @Override
+        public void run() {
+            if (!waiting.isEmpty()) {
+                batchRunner.accept(this::runSlice);
+            }
+        }
+
+        private void runSlice() {
+            long until = nanos.getAsLong() + TIME_SLICE_NANOS;
+            while (runNext()) {
+                if (nanos.getAsLong() - until > 0 && !waiting.isEmpty()) {
+                    loop.schedule(this, 0, TimeUnit.NANOSECONDS);
+                    return;
+                }
+            }
+        }
+
+        void flush() {
+            while (runNext()) {
+                // Each call runs one task.
+            }
+        }
+
+        /** Runs the next task. Returns false if the queue is empty. */
+        private boolean runNext() {
+            Runnable task = waiting.poll();
+            if (task == null) {
+                return false;
+            }
+            try {
+                task.run();
+            } catch (RuntimeException internalError) {
+                LOG.error("a room task failed: internal error", internalError);
+            }
+            return true;
+        }
+    }
+}

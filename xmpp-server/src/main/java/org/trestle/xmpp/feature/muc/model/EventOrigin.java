@@ -1,0 +1,48 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Identifies the stanza that caused the events of a row.
+ *
+ * @param session the sender's session if the stanza was a presence with an ID; otherwise empty
+ * @param id the ID of that presence
+ * @param number the sequence number of a message among the stanzas of its session; 0 if there is none
+ */
+public record EventOrigin(String session, String id, int number) {
+    public static final EventOrigin NONE = new EventOrigin("", "", 0);
+
+    /** A longer ID is not reflected, so that an oversized ID cannot prevent an occupant from leaving. */
+    private static final int MAX_ID_CHARS = 1024;
+
+    public static EventOrigin of(Stanza presence, String session) {
+        String id = presence.id();
+        return id == null || id.length() > MAX_ID_CHARS || presence.isError() ? NONE : new EventOrigin(session, id, 0);
+    }
+
+    /** Returns the stanza for one recipient. The sender of a presence gets it back with its original ID. */
+    public @Nullable Stanza reflected(@Nullable Stanza stanza, Occupant to) {
+        return stanza instanceof Presence own && to.session().equals(session)
+                ? new Presence(own.type(), own.to(), own.from(), id, null, own.content())
+                : stanza;
+    }
+
+    void write(DataOutputStream out) throws IOException {
+        out.writeInt(number);
+        out.writeBoolean(!session.isEmpty());
+        if (!session.isEmpty()) {
+            out.writeUTF(session);
+            out.writeUTF(id);
+        }
+    }
+
+    static EventOrigin read(DataInputStream in) throws IOException {
+        int number = in.readInt();
+        return in.readBoolean() ? new EventOrigin(in.readUTF(), in.readUTF(), number) : new EventOrigin("", "", number);
+    }
+}

@@ -1,0 +1,91 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+
+/**
+ * A row of a room's history: one event, followed by fields that only readers of the history need. A row may end after
+ * the event, and older releases stop reading there.
+ *
+ * @param sender the sender's real JID; empty if the room sent the message or the row does not contain the JID
+ * @param nonAnonymous whether the room was non-anonymous when the message was sent
+ * @param tombstone the tombstone of the message that this one retracts
+ */
+public record HistoryEntry(
+        GroupMessage message,
+        String sender,
+        boolean nonAnonymous,
+        @Nullable Tombstone tombstone) {
+    /**
+     * The remains of a retracted message and its log index. A tombstone has no row of its own, because a newly written
+     * row is broadcast to all occupants and sorts as the newest message.
+     */
+    public record Tombstone(long version, String id, HistoryEntry remains) {}
+
+    /** Returns the same message with different content. */
+    public HistoryEntry with(byte[] content) {
+        return new HistoryEntry(
+                new GroupMessage(
+                        message.nick(), message.session(), message.occupant(), message.id(), "", content, message.at()),
+                sender,
+                nonAnonymous,
+                null);
+    }
+
+    public byte[] encode() {
+        return encode(EventOrigin.NONE);
+    }
+
+    /** Encodes the entry so that {@link EventRow} can also decode it. */
+    public byte[] encode(EventOrigin origin) {
+        return RoomEvent.FORMAT.write(out -> {
+            RoomEvent.writeAll(List.of(message), out);
+            out.writeUTF(sender);
+            out.writeBoolean(nonAnonymous);
+            out.writeBoolean(tombstone != null);
+            if (tombstone != null) {
+                out.writeLong(tombstone.version());
+                out.writeUTF(tombstone.id());
+                ByteFormat.bytes(out, tombstone.remains().encode());
+            }
+            origin.write(out);
+        });
+    }
+
+    public static HistoryEntry decode(byte[] row) {
+        return RoomEvent.FORMAT.read(row, in -> {
+            GroupMessage message = (GroupMessage) RoomEvent.readAll(in).get(0);
+            if (in.available() == 0) {
+                return new HistoryEntry(message, "", false, null);
+            }
+            return new HistoryEntry(
+                    message,
+                    in.readUTF(),
+                    in.readBoolean(),
+                    in.readBoolean() ? new Tombstone(in.readLong(), in.readUTF(), decode(ByteFormat.bytes(in))) : null);
+        });
+    }
+
+    /** Writes empty history fields, for events that are not stored in the history. */
+    static void writeEmptyFields(DataOutputStream out) throws IOException {
+        out.writeUTF("");
+        out.writeBoolean(false);
+        out.writeBoolean(false);
+    }
+
+    /** Skips the history fields that follow the event. */
+    static void skip(DataInputStream in) throws IOException {
+        in.skipBytes(in.readUnsignedShort());
+        in.readBoolean();
+        if (in.readBoolean()) {
+            in.readLong();
+            in.readUTF();
+            ByteFormat.bytes(in);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package org.trestle.xmpp.feature.muc.model;
+
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * Detects duplicates among the recent messages of one session in a room. It remembers their sequence numbers, and
+ * hashes of the messages that have no number. Written on the thread that applies the log; any thread may read it.
+ */
+final class RecentMessages {
+    /** Larger than the number of stanzas that clients send without an acknowledgement. */
+    private static final int WINDOW_MESSAGES = 128;
+
+    /** A ring buffer of the most recent values. The value 0 marks an empty slot. */
+    private static final class Ring {
+        private static final AtomicLongArray EMPTY = new AtomicLongArray(WINDOW_MESSAGES);
+
+        /** Allocated on first use, because most sessions need only one of their two rings. */
+        private volatile AtomicLongArray values = EMPTY;
+
+        private final AtomicInteger next = new AtomicInteger();
+
+        void add(long value) {
+            if (isEmpty()) {
+                values = new AtomicLongArray(WINDOW_MESSAGES);
+            }
+            values.set(Math.floorMod(next.getAndIncrement(), WINDOW_MESSAGES), value);
+        }
+
+        /** Returns 0 if the ring is empty. */
+        long newest() {
+            return values.get(Math.floorMod(next.get() - 1, WINDOW_MESSAGES));
+        }
+
+        boolean isEmpty() {
+            return values.get(0) == 0;
+        }
+
+        /** Returns 0 until the ring is full. */
+        long oldest() {
+            return values.get(Math.floorMod(next.get(), WINDOW_MESSAGES));
+        }
+
+        boolean contains(long value) {
+            for (int i = 0; i < WINDOW_MESSAGES; i++) {
+                if (values.get(i) == value) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    private final Ring numbers = new Ring();
+    private final Ring hashes = new Ring();
+    /**
+     * The number of further new messages during which duplicates are possible. Used only on the thread that applies the
+     * log.
+     */
+    private int remainingChecks;
+
+    private static long hash(String id, byte[] content) {
+        long hash = ((long) id.hashCode() << 32) | (Arrays.hashCode(content) & 0xffff_ffffL);
+        return hash == 0 ? 1 : hash;
+    }
+
+    /**
+     * Records that the session has resumed on another node. The client resends its unacknowledged messages there, and
+     * the previous node may still commit the same messages.
+     */
+    void sessionMoved() {
+        remainingChecks = 2 * WINDOW_MESSAGES;
+    }
+
+    /** Records the next message in log order. Returns false if it is a duplicate. */
+    boolean isNew(int number, String id, byte[] content) {
+        if (remainingChecks > 0) {
+            if (contains(number, id, content)) {
+                return false;
+            }
+            remainingChecks--;
+        }
+        if (number != 0) {
+            numbers.add(number);
+        } else if (!id.isEmpty()) {
+            hashes.add(hash(id, content));
+        }
+        return true;
+    }
+
+    /** The sequence number of the last message in the log; 0 if there is none. */
+    int lastNumber() {
+        return (int) numbers.newest();
+    }
+
+    /**
+     * Also compares hashes, because the first copy of a numbered message may have been committed by an older node that
+     * writes no numbers.
+     */
+    boolean contains(int number, String id, byte[] content) {
+        return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
+    }
+
+    /**
+     * A number older than all remembered ones counts as seen. Numbers wrap around, so they are compared by difference.
+     */
+    private boolean contains(int number) {
+        int oldest = (int) numbers.oldest();
+        return numbers.contains(number) || (oldest != 0 && number - oldest < 0);
+    }
+}

@@ -1,0 +1,197 @@
+package org.trestle.xmpp.feature.muc.protocol;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.MucElements;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Role;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.xmpp.feature.muc.store.RoomLimits;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/** Handles groupchat messages, private messages, invitations and subject changes (XEP-0045 7.4, 7.5, 7.8, 8.1). */
+final class RoomMessageHandler {
+    private static final String HINTS = "urn:xmpp:hints";
+
+    private final RoomStore store;
+    private final RoomNotices notices;
+    private final StanzaRouter router;
+
+    RoomMessageHandler(RoomStore store, RoomNotices notices, StanzaRouter router) {
+        this.store = store;
+        this.notices = notices;
+        this.router = router;
+    }
+
+    private static Occupant sender(LiveRoom live, String session) throws RoomException {
+        Occupant sender = live.occupantOf(session);
+        if (sender == null) {
+            throw new RoomException(RoomPresenceHandler.notAnOccupant());
+        }
+        return sender;
+    }
+
+    /** Handles a groupchat message. {@code number} is its sequence number in the sender's session. */
+    Change groupchat(LiveRoom live, Message message, String session, int number, long now) throws RoomException {
+        Room room = RoomPresenceHandler.room(live);
+        Occupant sender = sender(live, session);
+        RoomException.when(
+                sender.role() == Role.VISITOR,
+                Condition.FORBIDDEN,
+                "only occupants with voice may send messages to this room");
+        byte[] content = MucElements.sanitizedContent(message);
+        String id = message.id();
+        String lang = message.lang();
+        GroupMessage event = new GroupMessage(
+                sender.nick(),
+                session,
+                live.senderOccupantId(room, sender.jid()),
+                id == null ? "" : id,
+                lang == null ? "" : lang,
+                content,
+                now);
+        Change.Builder change = Change.of();
+        EventOrigin origin = new EventOrigin("", "", number);
+        if (MucElements.isSubject(message)) {
+            RoomException.when(
+                    sender.role() != Role.MODERATOR && !room.config().allowSubjectChange(),
+                    Condition.FORBIDDEN,
+                    "only moderators may change the subject of this room");
+            store.limits().checkSubject(live, sender.jid(), content);
+            store.put(change, live, sender, sender.version()); // Conflicts with a concurrent change of the sender.
+            byte[] later = MucElements.with(
+                            content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
+                    .bytes();
+            store.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
+            store.publish(change, live, List.of(event), origin); // Joining users get the subject after the history.
+        } else if (belongsInHistory(message.content())) {
+            store.publishMessage(
+                    change,
+                    live,
+                    new HistoryEntry(
+                            event, sender.jid().toString(), room.config().nonAnonymous(), null),
+                    origin);
+        } else {
+            store.publish(change, live, List.of(event), origin);
+        }
+        return change.build();
+    }
+
+    /**
+     * Returns whether a message belongs in the history: it has a body, is encrypted or has a store hint, and has no
+     * no-store hint (XEP-0334).
+     */
+    private static boolean belongsInHistory(Payload content) {
+        return !content.hasChild("no-store", HINTS)
+                && (content.hasChild("body", Namespaces.CLIENT)
+                        || content.hasChild("encryption", "urn:xmpp:eme:0")
+                        || content.hasChild("store", HINTS));
+    }
+
+    /** Forwards a private message to an occupant, marked as coming through the room. */
+    void privateMessage(LiveRoom live, Message message, String session, String nick) throws RoomException {
+        RoomException.when(
+                message.type() == Message.Type.GROUPCHAT,
+                Condition.BAD_REQUEST,
+                "a private message must not have the type groupchat");
+        Room room = RoomPresenceHandler.room(live);
+        Occupant sender = sender(live, session);
+        RoomException.when(
+                !room.privacy().allowsPrivateMessages(sender.role()),
+                Condition.FORBIDDEN,
+                "you are not allowed to send private messages in this room");
+        List<Occupant> receivers = live.sessions(nick);
+        receivers = receivers.stream()
+                .filter(each -> store.rules(live).sees(live.address(), each.jid(), sender.jid()))
+                .toList();
+        RoomException.when(receivers.isEmpty(), Condition.ITEM_NOT_FOUND, "no occupant has this nickname");
+        Payload content = MucElements.with(
+                MucElements.sanitizedContent(message),
+                Element.of("x", MucElements.USER).build(),
+                OccupantIds.element(room.occupantId(sender.jid())));
+        for (Occupant each : receivers) {
+            router.route(
+                    new Message(
+                            message.type(),
+                            each.jid(),
+                            live.occupantJid(sender.nick()),
+                            message.id(),
+                            message.lang(),
+                            content),
+                    null);
+        }
+    }
+
+    /**
+     * Handles mediated invitations and declines (XEP-0045 7.8.2). In a members-only room, an invitee without an
+     * affiliation becomes a member.
+     */
+    @Nullable
+    Change invite(LiveRoom live, Message message, Element x, String session, List<Message> outgoing)
+            throws RoomException {
+        Room room = RoomPresenceHandler.room(live);
+        Element declined = x.child("decline", MucElements.USER);
+        if (declined != null) {
+            notices.decline(live, room, RoomStanzaDispatcher.from(message), declined)
+                    .ifPresent(outgoing::add);
+            return null;
+        }
+        Jid from = RoomStanzaDispatcher.from(message);
+        boolean isAdmin = room.affiliation(from).atLeast(Affiliation.ADMIN);
+        Occupant sender =
+                isAdmin ? live.occupantOf(session) : sender(live, session); // An administrator need not be in the room.
+        RoomException.when(
+                !isAdmin && (!room.config().allowInvites() || room.config().membersOnly()),
+                Condition.FORBIDDEN,
+                "only administrators and owners may invite users to this room");
+        Set<String> members = new LinkedHashSet<>();
+        List<RoomEvent> event = new ArrayList<>();
+        for (Element invite : x.children()) {
+            Jid to = invite.is("invite", MucElements.USER) ? Jid.parse(String.valueOf(invite.attribute("to"))) : null;
+            RoomException.when(
+                    to == null, Condition.JID_MALFORMED, "an invitation must contain the JID of the invitee");
+            if (to != null) {
+                if (room.config().membersOnly() && room.affiliation(to) == Affiliation.NONE) {
+                    members.add(to.bare().toString());
+                }
+                outgoing.add(notices.invitation(live, room, from, invite, to));
+                if (sender != null) {
+                    store.rules(live)
+                            .onInvited(live.address(), to)
+                            .forEach(each -> event.add(RoomEvent.notification(room, sender, each)));
+                }
+            }
+        }
+        boolean more = !members.isEmpty();
+        Change.Builder change = Change.of();
+        if (more) {
+            RoomLimits.affiliations(room.affiliations().size() + members.size());
+            Room now = room.with(members, Affiliation.MEMBER);
+            store.limits().checkAffiliations(live, from, room, now);
+            store.put(change, live, now);
+        }
+        if (!event.isEmpty()) {
+            store.publish(change, live, event);
+        }
+        return more || !event.isEmpty() ? change.build() : null;
+    }
+}

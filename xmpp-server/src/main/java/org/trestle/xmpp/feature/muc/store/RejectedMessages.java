@@ -1,0 +1,101 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
+
+/**
+ * Tracks history rows that were committed but never broadcast, because they were duplicates or their sender had left
+ * the room or lost voice. Each node hides them immediately and then deletes them, so that a node which starts later
+ * does not find them.
+ */
+public final class RejectedMessages {
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final int MAX_BATCH_ROWS = 100;
+
+    private final Tables tables;
+    private final Timers timers;
+    private final TaskMonitor monitor;
+    private final Set<String> keys = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean deleting = new AtomicBoolean();
+
+    RejectedMessages(Tables tables, Timers timers, MeterRegistry registry) {
+        this.monitor = new TaskMonitor("room-history-cleanup", registry);
+        this.tables = tables;
+        this.timers = timers;
+    }
+
+    Set<String> keys() {
+        return Set.copyOf(keys);
+    }
+
+    void onDeleted(String key) {
+        keys.remove(key);
+    }
+
+    /** Hides a row that was not broadcast. Runs on the thread that applies the log. */
+    public void hide(Row row) {
+        if (!row.key().endsWith("/" + RoomStore.TRANSIENT_SUFFIX)) {
+            keys.add(row.key());
+            schedule(Duration.ZERO);
+        }
+    }
+
+    /**
+     * Hides a row whose sender was not allowed to send it, provided that this node's view of the occupants is reliable.
+     */
+    public void hideIfCertain(LiveRoom live, Row row, GroupMessage message) {
+        if (isCertain(live, row, message)) {
+            hide(row);
+        }
+    }
+
+    private boolean isCertain(LiveRoom live, Row row, GroupMessage message) {
+        // A snapshot or a backup applies many changes at once, with the occupants last. Every change of an occupant
+        // writes an event, so the occupant table shows who could send the message only if no event has followed it.
+        String prefix = live.address() + "/";
+        Row last = tables.get(RoomStore.EVENTS, prefix + RoomStore.TRANSIENT_SUFFIX);
+        return last != null
+                && last.version() < row.version()
+                && tables.rows(RoomStore.OCCUPANTS, prefix + message.nick()).stream()
+                        .noneMatch(each ->
+                                message.mayBeSentBy(Occupant.decode(each.key().substring(prefix.length()), each)));
+    }
+
+    private void schedule(Duration delay) {
+        if (!keys.isEmpty() && deleting.compareAndSet(false, true)) {
+            timers.after(delay, this::delete);
+        }
+    }
+
+    private void delete() {
+        List<String> some = keys.stream().limit(MAX_BATCH_ROWS).toList();
+        if (some.isEmpty()) { // Another node has already deleted them.
+            next(Duration.ZERO);
+            return;
+        }
+        Change.Builder change = Change.of();
+        some.forEach(key -> change.delete(RoomStore.EVENTS, key));
+        monitor.watch(tables.commit(change.build()))
+                .whenComplete((outcome, failed) -> next(failed == null ? Duration.ZERO : RETRY_DELAY));
+    }
+
+    private void next(Duration delay) {
+        deleting.set(false);
+        if (keys.isEmpty()) {
+            monitor.succeeded();
+        }
+        schedule(delay);
+    }
+}

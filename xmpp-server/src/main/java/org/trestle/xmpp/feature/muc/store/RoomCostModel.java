@@ -1,0 +1,140 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.PeerPriorities;
+
+/**
+ * Decides who is charged for a row of a room, and how much. A charge estimates the heap that the row occupies on each
+ * node, including its decoded form. An occupant pays for its presence and its messages in the history. All other rows
+ * are charged to the creator of the room, or to the meeting itself in the rooms of Jitsi Meet. Thread-safe.
+ */
+public final class RoomCostModel {
+    /** The key is a room and the value the bare JID that is charged for it. Granting ownership does not move the charge. */
+    static final String CREATORS = RoomStore.TABLE_PREFIX + "creator";
+
+    /** A larger event row is replaced by an empty one as soon as it has been delivered. */
+    public static final int MAX_STORED_EVENT_BYTES = 1 << 10;
+
+    private static final int ROW_OVERHEAD_BYTES = 300;
+    private static final int OCCUPANT_OVERHEAD_BYTES = 900;
+    private static final int ROOM_OVERHEAD_BYTES = 1_500;
+
+    // An occupant is charged for at least this much when it joins, so that usual presence updates never need more
+    // memory.
+    private static final int PREPAID_OCCUPANT_BYTES = 384;
+    private static final int PREPAID_PARTICIPANT_BYTES = 2_304;
+
+    /** @param name a bare JID, the domain of a call bridge, or the address of a room that is charged for itself */
+    public record Payer(String name, RoomPool pool) {}
+
+    public enum Kind {
+        OCCUPANT,
+        HISTORY,
+        TEMPORARY_ROOM,
+        PERSISTENT_ROOM,
+        OTHER
+    }
+
+    public record Charge(Payer payer, Kind kind, long bytes) {}
+
+    private final Tables tables;
+    private final RoomStore store;
+    private final PeerPriorities priorities;
+
+    public RoomCostModel(Tables tables, RoomStore store, PeerPriorities priorities) {
+        this.tables = tables;
+        this.store = store;
+        this.priorities = priorities;
+    }
+
+    public static void setCreator(Change.Builder change, BareJid room, Jid creator) {
+        change.put(CREATORS, room.toString(), creator.bare().toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the creator of a room. A room from an earlier release has none, so its first owner stands in. */
+    public static @Nullable String creator(Tables tables, String address, @Nullable Room room) {
+        Row row = tables.get(CREATORS, address);
+        if (row != null) {
+            return new String(row.value(), StandardCharsets.UTF_8);
+        }
+        return room == null
+                ? null
+                : room.affiliations().entrySet().stream()
+                        .filter(each -> each.getValue() == Affiliation.OWNER)
+                        .map(Map.Entry::getKey)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    boolean isMeeting(String room) {
+        return rules(room).areMeetings();
+    }
+
+    private RoomRules rules(String room) {
+        return store.rules(room.substring(room.indexOf('@') + 1));
+    }
+
+    /** Returns whether a JID belongs to an anonymous user or a guest. */
+    boolean isTemporary(Jid user) {
+        return priorities.of(user) == Priority.ANONYMOUS;
+    }
+
+    /** Returns the payer for what a user does in a room. */
+    Payer ofUser(String room, Jid user) {
+        RoomRules rules = rules(room);
+        Priority priority = priorities.of(user);
+        if (priority == Priority.RESERVED) {
+            return new Payer(user.domain(), RoomPool.RESERVED);
+        }
+        String name = user.bare().toString();
+        if (priority == Priority.ANONYMOUS) {
+            return new Payer(name, rules.areMeetings() ? RoomPool.MEETINGS : RoomPool.ANONYMOUS);
+        }
+        return new Payer(name, rules.isServiceAccount(user) ? RoomPool.RESERVED : RoomPool.ACCOUNTS);
+    }
+
+    /** Returns the payer for the rows that belong to a room as a whole. */
+    Payer ofRoom(String address, @Nullable Room room) {
+        if (isMeeting(address)) {
+            return new Payer(address, RoomPool.MEETINGS);
+        }
+        String creator = creator(tables, address, room);
+        Jid jid = creator == null ? null : Jid.parse(creator);
+        Payer payer = jid == null ? new Payer(address, RoomPool.ANONYMOUS) : ofUser(address, jid);
+        boolean persistent = room != null && room.config().persistent();
+        // A persistent room without a creator is kept for the accounts that are affiliated with it.
+        return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomPool.ACCOUNTS) : payer;
+    }
+
+    Charge occupant(String key, byte[] value, Payer payer) {
+        boolean participant = payer.pool() != RoomPool.RESERVED && isMeeting(RoomStore.roomOf(key));
+        long prepaid = participant ? PREPAID_PARTICIPANT_BYTES : PREPAID_OCCUPANT_BYTES;
+        long bytes = OCCUPANT_OVERHEAD_BYTES + 2L * key.length() + 2 * Math.max(prepaid, value.length);
+        return new Charge(payer, Kind.OCCUPANT, bytes);
+    }
+
+    static Charge history(String key, int valueBytes, Payer payer) {
+        return new Charge(payer, Kind.HISTORY, (long) ROW_OVERHEAD_BYTES + key.length() + valueBytes);
+    }
+
+    /** The charge covers the room's event row, and the affiliations, which take about three times as much when decoded. */
+    static Charge room(String key, byte[] value, boolean persistent, Payer payer) {
+        long bytes = ROOM_OVERHEAD_BYTES + MAX_STORED_EVENT_BYTES + 3L * key.length() + 4L * value.length;
+        return new Charge(payer, persistent ? Kind.PERSISTENT_ROOM : Kind.TEMPORARY_ROOM, bytes);
+    }
+
+    static Charge other(String key, byte[] value, Payer payer) {
+        return new Charge(payer, Kind.OTHER, (long) ROW_OVERHEAD_BYTES + key.length() + value.length);
+    }
+}

@@ -1,0 +1,373 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.muc.model.EventOrigin;
+import org.trestle.xmpp.feature.muc.model.EventRow;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomEvent;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.feature.muc.model.RoomRules;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Reads and writes the three replicated tables of rooms, and maintains this node's in-memory view of them.
+ *
+ * <p>The key of a room's row is the room JID. The keys of occupants and events append a slash and then the nickname or
+ * the event's key suffix.
+ */
+public final class RoomStore {
+    public static final String ROOMS = "rooms";
+    public static final String OCCUPANTS = "room-occupants";
+    public static final String EVENTS = "room-events";
+
+    /** The name prefix of the further tables whose rows belong to a room and are deleted with it. */
+    public static final String TABLE_PREFIX = "of-room.";
+
+    /** The key suffix of the row for transient events, which are not stored in the history. */
+    public static final String TRANSIENT_SUFFIX = "-";
+
+    private final Tables tables;
+    private final RejectedMessages rejectedMessages;
+    private volatile @Nullable RoomLimits limits;
+    /** Serializes the initial scan of the tables with the changes that arrive from the log. */
+    private final ReentrantLock readLock = new ReentrantLock();
+
+    private final List<RoomListener> listeners = new CopyOnWriteArrayList<>();
+    private volatile Function<String, @Nullable RoomRules> rules = domain -> null;
+    private final Map<String, LiveRoom> rooms = new ConcurrentHashMap<>();
+    private final Map<String, Set<LiveRoom>> bySession = new ConcurrentHashMap<>();
+
+    public RoomStore(Tables tables, Timers timers, MeterRegistry registry) {
+        this.tables = tables;
+        this.rejectedMessages = new RejectedMessages(tables, timers, registry);
+    }
+
+    /**
+     * Starts to follow the tables. {@code onEvents} receives the event row of each log entry on the thread that applies the
+     * log, after the room has been updated.
+     */
+    public Subscription follow(BiConsumer<LiveRoom, Row> onEvents) {
+        List<Subscription> all = List.of(
+                tables.watch(ROOMS, (before, after) -> reread(key(before, after))),
+                tables.watch(OCCUPANTS, (before, after) -> occupant(key(before, after))),
+                tables.watch(EVENTS, (before, after) -> {
+                    historyChanged(key(before, after), after != null);
+                    if (after != null) {
+                        LiveRoom known = rooms.get(roomOf(after.key()));
+                        onEvents.accept(
+                                known == null // This entry has ended the room.
+                                        ? new LiveRoom(BareJid.of(roomOf(after.key())))
+                                        : known,
+                                after);
+                    } else {
+                        rejectedMessages.onDeleted(key(before, after));
+                    }
+                }));
+        tables.rows(ROOMS).forEach(row -> reread(row.key()));
+        tables.rows(OCCUPANTS).stream()
+                .sorted(Comparator.comparingLong(Row::version))
+                .forEach(row -> occupant(row.key()));
+        readLock.lock();
+        try {
+            tables.rows(EVENTS).stream()
+                    .sorted(Comparator.comparingLong(Row::version))
+                    .forEach(row -> historyChanged(row.key(), true));
+        } finally {
+            readLock.unlock();
+        }
+        return () -> all.forEach(Subscription::close);
+    }
+
+    /** Records that a history row has been written or deleted. */
+    private void historyChanged(String key, boolean exists) {
+        String keySuffix = after(key);
+        readLock.lock();
+        try {
+            LiveRoom room = rooms.get(roomOf(key));
+            if (room != null && !keySuffix.equals(TRANSIENT_SUFFIX)) {
+                if (exists) {
+                    room.addHistoryKey(keySuffix);
+                } else {
+                    room.removeHistoryKey(keySuffix);
+                }
+            }
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    private static String after(String key) {
+        return key.substring(key.indexOf('/') + 1);
+    }
+
+    private static String key(@Nullable Row before, @Nullable Row after) {
+        Row row = after == null ? before : after;
+        return row == null ? "" : row.key();
+    }
+
+    public static boolean isRoomTable(String table) {
+        return table.equals(EVENTS) || table.equals(OCCUPANTS) || table.equals(ROOMS) || table.startsWith(TABLE_PREFIX);
+    }
+
+    /**
+     * Returns whether a key of {@link #EVENTS} belongs to the transient events, which are not stored in the history.
+     */
+    static boolean isTransient(String key) {
+        return key.endsWith("/" + TRANSIENT_SUFFIX);
+    }
+
+    /** Returns the address of the room that a key belongs to. */
+    public static String roomOf(String key) {
+        int slash = key.indexOf('/');
+        return slash < 0 ? key : key.substring(0, slash);
+    }
+
+    /** Reads the current row, because the initial scan and change notifications may arrive in any order. */
+    private void reread(String key) {
+        readLock.lock();
+        try {
+            readRoom(key);
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    private void readRoom(String key) {
+        Row row = tables.get(ROOMS, key);
+        LiveRoom live = live(key);
+        live.room(row == null ? null : Room.decode(row));
+        forget(live);
+    }
+
+    private void occupant(String key) {
+        readLock.lock();
+        try {
+            readOccupant(key);
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    private void readOccupant(String key) {
+        Row row = tables.get(OCCUPANTS, key);
+        LiveRoom live = live(roomOf(key));
+        String keySuffix = after(key);
+        Occupant before = live.byNickname(keySuffix);
+        if (row == null) {
+            live.remove(keySuffix);
+        } else {
+            Occupant now = Occupant.decode(keySuffix, row);
+            live.put(now);
+            bySession
+                    .computeIfAbsent(now.session(), session -> ConcurrentHashMap.newKeySet())
+                    .add(live);
+        }
+        if (before != null && live.occupantOf(before.session()) == null) {
+            bySession.computeIfPresent(before.session(), (session, all) -> {
+                all.remove(live);
+                return all.isEmpty() ? null : all;
+            });
+        }
+        forget(live);
+    }
+
+    /** Returns the rooms that the session is in. */
+    public Set<LiveRoom> roomsOf(String session) {
+        return bySession.getOrDefault(session, Set.of());
+    }
+
+    private LiveRoom live(String address) {
+        return rooms.computeIfAbsent(address, known -> new LiveRoom(BareJid.of(known)));
+    }
+
+    private void forget(LiveRoom live) {
+        if (live.isGone()) {
+            rooms.remove(live.address().toString());
+        }
+    }
+
+    /** Returns the room at this address, or an empty placeholder if it does not exist. */
+    public LiveRoom at(BareJid address) {
+        LiveRoom known = rooms.get(address.toString());
+        return known == null ? new LiveRoom(address) : known;
+    }
+
+    public @Nullable LiveRoom find(String address) {
+        return rooms.get(address);
+    }
+
+    @Nullable
+    Room room(String address) {
+        LiveRoom live = rooms.get(address);
+        return live == null ? null : live.room();
+    }
+
+    @Nullable
+    Occupant occupant(String address, String session) {
+        LiveRoom live = rooms.get(address);
+        return live == null ? null : live.occupantOf(session);
+    }
+
+    public void rules(Function<String, @Nullable RoomRules> byDomain) {
+        rules = byDomain;
+    }
+
+    /** Returns whether the room should be deleted: it is temporary and empty, and its rules expect nobody to return. */
+    public boolean isAbandoned(LiveRoom live) {
+        return live.isAbandoned() && !rules(live).keepsEmptyRoom(live.address());
+    }
+
+    /** Returns whether a feature provides rooms on this domain. */
+    public boolean hasRules(String domain) {
+        return rules.apply(domain) != null;
+    }
+
+    public RoomRules rules(LiveRoom live) {
+        return rules(live.address().domain());
+    }
+
+    public RoomRules rules(String domain) {
+        RoomRules own = rules.apply(domain);
+        return own == null ? RoomRules.DEFAULT : own;
+    }
+
+    public void listen(RoomListener listener) {
+        listeners.add(listener);
+    }
+
+    public void listeners(Consumer<RoomListener> event) {
+        listeners.forEach(event);
+    }
+
+    public RejectedMessages rejectedMessages() {
+        return rejectedMessages;
+    }
+
+    /** The limits depend on this store, so they are set after it has been created. */
+    public void limits(RoomLimits own) {
+        limits = own;
+    }
+
+    public RoomLimits limits() {
+        return Objects.requireNonNull(limits, "the limits are set before any request arrives");
+    }
+
+    public Collection<LiveRoom> all() {
+        return rooms.values();
+    }
+
+    // The following methods add writes to a change.
+
+    public void put(Change.Builder change, LiveRoom live, Room room) {
+        change.put(ROOMS, live.address().toString(), room.encode(), room.version());
+    }
+
+    /** Ends a room. {@code RoomCleanup} removes those of its rows that do not fit into this change. */
+    public void delete(Change.Builder change, LiveRoom live, Room room) {
+        String address = live.address().toString();
+        change.delete(ROOMS, address, room.version());
+        RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
+    }
+
+    /** Writes {@code more} for a new room, and deletes what remains of the previous room at its address. */
+    public void create(Change.Builder change, LiveRoom live, Change more) throws RoomException {
+        List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
+        remains.removeIf(row -> more.ops().stream()
+                .anyMatch(op -> op.table().equals(row.table()) && op.key().equals(row.key())));
+        RoomException.when(
+                RoomRemoval.deleteRows(change, remains) < remains.size() || live.destroyNotice() != null,
+                Condition.RESOURCE_CONSTRAINT,
+                "the previous room at this address is still being removed; try again");
+        more.ops().forEach(op -> change.put(op.table(), op.key(), op.value()));
+    }
+
+    /**
+     * Writes an occupant. {@code version} is the version of the row to replace, or {@link Change#ABSENT} for a new
+     * occupant.
+     */
+    public void put(Change.Builder change, LiveRoom live, Occupant occupant, long version) {
+        change.put(OCCUPANTS, live.address() + "/" + occupant.keySuffix(), occupant.encode(), version);
+    }
+
+    public void delete(Change.Builder change, LiveRoom live, Occupant occupant) {
+        change.delete(OCCUPANTS, live.address() + "/" + occupant.keySuffix(), occupant.version());
+    }
+
+    public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events) {
+        publish(change, live, events, EventOrigin.NONE);
+    }
+
+    public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events, EventOrigin origin) {
+        change.put(EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new EventRow(events, origin).encode());
+    }
+
+    /** Sends a message and adds it to the history in place of the oldest one, if there is memory for it. */
+    public void publishMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
+        Room room = live.room();
+        byte[] row = entry.encode(origin);
+        Occupant sender = live.occupantOf(entry.message().session());
+        int length = room == null ? 0 : room.config().historyLength();
+        boolean oversized = limits().isHistoryFull(live);
+        boolean keeps = length > 0 && (sender == null || limits().keepsHistory(live, sender, row.length));
+        change.put(EVENTS, live.address() + "/" + (keeps ? keySuffix() : TRANSIENT_SUFFIX), row);
+        if (oversized) {
+            live.oldest(2).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+        } else if (keeps || length == 0) {
+            live.surplus(length).forEach(old -> change.delete(EVENTS, live.address() + "/" + old));
+        }
+    }
+
+    private static String keySuffix() {
+        return Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
+    }
+
+    /** Sends a message and adds it to the history in place of the row with this key, instead of the oldest row. */
+    void replaceMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, String key) {
+        change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + keySuffix(), entry.encode());
+    }
+
+    /** Returns the log index of the room's most recent event. */
+    long latest(LiveRoom live) {
+        return tables.rows(EVENTS, live.address() + "/").stream()
+                .mapToLong(Row::version)
+                .max()
+                .orElse(0);
+    }
+
+    /**
+     * Returns the history rows in no particular order. There may temporarily be more than the configured history
+     * length.
+     */
+    List<Row> history(LiveRoom live) {
+        Set<String> hidden =
+                rejectedMessages.keys(); // Read first, because a key is unhidden only after its row is deleted.
+        List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
+        rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
+        return rows;
+    }
+}

@@ -1,0 +1,82 @@
+package org.trestle.xmpp.feature.roster;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.stanza.Presence;
+
+/**
+ * Cancels the subscriptions between a deleted account and its local contacts. The account's roster is deleted in the
+ * same command as the account. The leader does this immediately, and the other nodes shortly afterwards in case the
+ * leader failed. Each step is conditional, so repeating it has no effect.
+ */
+final class DeletedRosterHandler {
+    /** How long the followers wait for the leader to do it. */
+    static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final LocalDomains domains;
+    private final RosterStore rosters;
+
+    DeletedRosterHandler(FeatureServices site, RosterStore rosters) {
+        this.cluster = site.cluster();
+        this.timers = site.timers();
+        this.domains = site.domains();
+        this.rosters = rosters;
+    }
+
+    /** Runs on the thread that applies the log, and moves to another thread before it reads or commits. */
+    void changed(@Nullable Row before, @Nullable Row after) {
+        if (before == null || after != null || !(Jid.parse(before.key()) instanceof BareJid account)) {
+            return;
+        }
+        RosterStore.VersionedRoster last = rosters.decoded(account, before);
+        if (last != null) {
+            timers.after(Duration.ZERO, () -> {
+                if (cluster.self().equals(cluster.status().leader())) {
+                    end(account, last.roster());
+                } else {
+                    timers.after(FOLLOWER_DELAY, () -> end(account, last.roster()));
+                }
+            });
+        }
+    }
+
+    private void end(BareJid account, Roster last) {
+        CompletionStage<?> steps = CompletableFuture.completedFuture(null);
+        for (Contact contact : last.contacts()) {
+            if (contact.jid() instanceof BareJid other && domains.test(other.domain())) {
+                steps = steps.thenCompose(done -> unsubscribe(other, account));
+            }
+        }
+    }
+
+    /**
+     * If the account has been recreated in the meantime and has a subscription with this contact, that subscription is
+     * kept.
+     */
+    private CompletionStage<RosterUpdate> unsubscribe(BareJid other, BareJid account) {
+        return rosters.change(other, null, (roster, none) -> {
+            if (rosters.of(account).roster().contact(other).state() != SubscriptionState.NONE) {
+                return RosterUpdate.of(roster, none);
+            }
+            Roster left = SubscriptionTransitions.received(
+                            roster, account, Presence.Type.UNSUBSCRIBE, SubscriptionContent.NOTHING)
+                    .roster();
+            return RosterUpdate.of(
+                    SubscriptionTransitions.received(
+                                    left, account, Presence.Type.UNSUBSCRIBED, SubscriptionContent.NOTHING)
+                            .roster(),
+                    none);
+        });
+    }
+}

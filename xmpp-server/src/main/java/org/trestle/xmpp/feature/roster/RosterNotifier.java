@@ -1,0 +1,158 @@
+package org.trestle.xmpp.feature.roster;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Notifies this node's clients of each change to their rosters, in log order. It sends the subscription stanza and the
+ * roster push (RFC 6121 2.1.6), and sends their presence to contacts that have gained or lost a subscription (3.1.5,
+ * 3.2.2). Each node does this for its own sessions, so all clients are notified even if the node that made the change
+ * fails.
+ */
+final class RosterNotifier {
+
+    /**
+     * A change of one roster.
+     *
+     * @param items the items to push
+     * @param gained the contacts that have gained a subscription
+     * @param lost the contacts that have lost their subscription
+     */
+    private record Difference(
+            long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
+
+    private final Directory directory;
+    private final Endpoints endpoints;
+    private final StanzaRouter router;
+    private final RosterStore rosters;
+    private final RosterMeters meters;
+
+    RosterNotifier(FeatureServices site, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
+        this.directory = site.cluster().directory();
+        this.endpoints = site.endpoints();
+        this.router = router;
+        this.rosters = rosters;
+        this.meters = meters;
+    }
+
+    /** Runs on the thread that applies the log. */
+    void changed(@Nullable Row before, @Nullable Row after) {
+        if (after == null) {
+            if (before != null && Jid.parse(before.key()) instanceof BareJid account) {
+                rosters.forget(account);
+            }
+            return;
+        }
+        List<ClientSession> sessions = sessions(after.key());
+        if (sessions.isEmpty() || !(Jid.parse(after.key()) instanceof BareJid account)) {
+            return;
+        }
+        RosterStore.VersionedRoster old = before == null ? null : rosters.decoded(account, before);
+        RosterStore.VersionedRoster now = rosters.decoded(account, after);
+        if (now != null) {
+            Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
+            sessions.forEach(session -> session.runLater(() -> notifySession(session, difference)));
+        }
+    }
+
+    /** If the roster changed while the session was moving between nodes, pushes every item to its client. */
+    void returned(ClientSession session) {
+        RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
+        if (session.isInterested() && session.advanceRosterVersion(now.version())) {
+            push(session, difference(Roster.EMPTY, now));
+        }
+    }
+
+    private List<ClientSession> sessions(String account) {
+        List<ClientSession> sessions = new ArrayList<>(2);
+        for (Binding binding : directory.bindings(account)) {
+            if (endpoints.get(binding.session()) instanceof ClientSession session) {
+                sessions.add(session);
+            }
+        }
+        return sessions;
+    }
+
+    private static Difference difference(Roster before, RosterStore.VersionedRoster now) {
+        Map<Jid, Contact> all = new LinkedHashMap<>();
+        before.contacts().forEach(contact -> all.put(contact.jid(), Contact.unknown(contact.jid())));
+        now.roster().contacts().forEach(contact -> all.put(contact.jid(), contact));
+        Difference difference = new Difference(
+                now.version(), now.roster().notices(), new ArrayList<>(1), new ArrayList<>(1), new ArrayList<>(1));
+        for (Contact contact : all.values()) {
+            Contact old = before.contact(contact.jid());
+            if (old.equals(contact)) {
+                continue;
+            }
+            if ((old.listed() || contact.listed()) && !contact.item().equals(old.item())) {
+                difference.items.add(contact.item());
+            }
+            if (contact.state().from() && !old.state().from()) {
+                difference.gained.add(contact.jid());
+            } else if (old.state().from() && !contact.state().from()) {
+                difference.lost.add(contact.jid());
+            }
+        }
+        return difference;
+    }
+
+    private void notifySession(ClientSession session, Difference difference) {
+        BareJid account = session.address().bareJid();
+        Presence last = session.presence();
+        boolean isInterested = session.isInterested();
+        for (Roster.Notice notice : difference.notices) {
+            if (notice.type() == Presence.Type.SUBSCRIBE ? last != null : isInterested) {
+                session.deliver(
+                        new Presence(
+                                notice.type(),
+                                account,
+                                notice.from(),
+                                notice.content().id(),
+                                notice.content().lang(),
+                                notice.content().content()),
+                        null);
+            }
+        }
+        if (isInterested && session.advanceRosterVersion(difference.version)) {
+            push(session, difference);
+        }
+        if (last != null) {
+            difference.gained.forEach(contact -> router.route(last.withTo(contact), session));
+            difference.lost.forEach(contact ->
+                    router.route(Presence.of(Presence.Type.UNAVAILABLE, session.address(), contact), session));
+        }
+    }
+
+    /**
+     * Sends one push per item (2.1.6). Only the last push carries the roster's version, so a client that is
+     * disconnected before it reconnects with a different version and receives the whole roster (2.6.3).
+     */
+    private void push(ClientSession session, Difference difference) {
+        int number = 0;
+        for (Element item : difference.items) {
+            String id = "push-" + difference.version + (number++ == 0 ? "" : "-" + number);
+            boolean last = number == difference.items.size();
+            Element query = Element.of("query", RosterFeature.NAMESPACE)
+                    .attribute("ver", difference.version + (last ? "" : "." + number))
+                    .child(item)
+                    .build();
+            meters.push();
+            session.deliver(Iq.of(Iq.Type.SET, session.address().bareJid(), session.address(), id, query), null);
+        }
+    }
+}

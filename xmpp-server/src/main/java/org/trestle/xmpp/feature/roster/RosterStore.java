@@ -1,0 +1,225 @@
+package org.trestle.xmpp.feature.roster;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BinaryOperator;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.CommitErrors;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Stores the rosters of all accounts, one replicated row each, so that the row's version is the roster version (RFC
+ * 6121 2.6). A change is one conditional command for both affected rosters. After a concurrent change it is recomputed
+ * and retried, so no update is lost. Thread-safe.
+ */
+final class RosterStore {
+    /** Its rows are deleted with their accounts. */
+    static final String TABLE = Accounts.DATA_TABLE_PREFIX + "rosters";
+
+    private static final int CACHE_HEAP_PERCENT = 1;
+
+    /** The maximum number of attempts for a change. */
+    static final int MAX_ATTEMPTS = 50;
+
+    /** Computes an update from two rosters, which have no notices. */
+    @FunctionalInterface
+    interface Plan {
+        RosterUpdate draft(Roster acting, Roster other);
+    }
+
+    /** A roster and the version of its row, which is zero if there is no row. */
+    record VersionedRoster(long version, Roster roster) {}
+
+    private static final VersionedRoster NONE = new VersionedRoster(Change.ABSENT, Roster.EMPTY);
+
+    private final Tables tables;
+    private final RosterLimits limits;
+    private final RosterMeters meters;
+    private final AccountTaskQueue actors = new AccountTaskQueue();
+    private final AccountTaskQueue contacts = new AccountTaskQueue();
+    private final RosterCache cache = new RosterCache(NodeMemory.heapPercent(CACHE_HEAP_PERCENT));
+
+    RosterStore(Tables tables, RosterLimits limits, RosterMeters meters) {
+        this.tables = tables;
+        this.limits = limits;
+        this.meters = meters;
+    }
+
+    /** Returns this node's current view of the roster. It is empty if the row is missing or unreadable. */
+    VersionedRoster of(BareJid account) {
+        Row row = tables.get(TABLE, account.toString());
+        if (row == null) {
+            return NONE;
+        }
+        VersionedRoster decoded = decoded(account, row);
+        return decoded == null ? new VersionedRoster(row.version(), Roster.EMPTY) : decoded;
+    }
+
+    /** Decodes the row, or returns null if it is unreadable. */
+    @Nullable
+    VersionedRoster decoded(BareJid account, Row row) {
+        VersionedRoster cached = cache.get(account);
+        if (cached != null && cached.version == row.version()) {
+            return cached;
+        }
+        VersionedRoster decoded;
+        try {
+            decoded = new VersionedRoster(row.version(), RosterCodec.decode(row.value()));
+        } catch (IllegalArgumentException unreadable) {
+            meters.unreadable();
+            return null;
+        }
+        if (cached == null || cached.version < decoded.version) {
+            cache.put(account, decoded, row.value().length);
+        }
+        return decoded;
+    }
+
+    void forget(BareJid account) {
+        cache.remove(account);
+    }
+
+    /**
+     * Changes one or two rosters.
+     *
+     * @param other the account whose roster is changed in the same command, or null
+     * @return the update that was committed or refused; the stage never fails
+     */
+    CompletionStage<RosterUpdate> change(BareJid acting, @Nullable BareJid other, Plan plan) {
+        return change(acting, other, plan, tables::commit);
+    }
+
+    /** The same for a stanza of a client. Neither the change nor a retry takes effect after the session has failed over. */
+    CompletionStage<RosterUpdate> change(ClientSession sender, @Nullable BareJid other, Plan plan) {
+        return change(sender.address().bareJid(), other, plan, change -> sender.commit(tables, change));
+    }
+
+    private interface Committer {
+        CompletionStage<Tables.Outcome> commit(Change change);
+    }
+
+    private CompletionStage<RosterUpdate> change(
+            BareJid acting, @Nullable BareJid other, Plan plan, Committer committer) {
+        return actors.submit(
+                acting,
+                () -> contacts.submit(
+                        other == null ? acting : other, () -> attempt(acting, other, plan, committer, 1)));
+    }
+
+    private CompletionStage<RosterUpdate> attempt(
+            BareJid acting, @Nullable BareJid other, Plan plan, Committer committer, int number) {
+        Row mine = tables.get(TABLE, acting.toString());
+        Row theirs = other == null ? null : tables.get(TABLE, other.toString());
+        VersionedRoster decoded = mine == null ? NONE : decoded(acting, mine);
+        VersionedRoster others = theirs == null || other == null ? NONE : decoded(other, theirs);
+        if (decoded == null || others == null) {
+            return refused(StanzaError.of(Condition.INTERNAL_SERVER_ERROR, "the roster cannot be read"));
+        }
+        RosterUpdate draft = plan.draft(decoded.roster.withoutNotices(), others.roster.withoutNotices());
+        if (draft.refusal() != null) {
+            return CompletableFuture.completedFuture(draft);
+        }
+        Write one = write(acting, decoded, draft.acting());
+        Write two = other == null ? null : write(other, others, draft.other());
+        StanzaError limitExceeded = one != null && one.refusal != null ? one.refusal : two == null ? null : two.refusal;
+        if (limitExceeded != null) {
+            return refused(limitExceeded);
+        }
+        Change.Builder change = Change.of();
+        BinaryOperator<@Nullable Write> order = (first, second) -> draft.otherFirst() ? second : first;
+        add(change, order.apply(one, two));
+        add(change, order.apply(two, one));
+        Change built = change.build();
+        return built.ops().isEmpty()
+                ? CompletableFuture.completedFuture(draft)
+                : commit(committer, built, draft, () -> attempt(acting, other, plan, committer, number + 1), number);
+    }
+
+    /** A row to write, or the reason why it must not be written. */
+    private record Write(
+            BareJid account,
+            byte[] value,
+            long expected,
+            @Nullable StanzaError refusal) {}
+
+    private static void add(Change.Builder change, @Nullable Write write) {
+        if (write != null) {
+            change.put(TABLE, write.account.toString(), write.value, write.expected);
+        }
+    }
+
+    /**
+     * Returns the error that applying {@code change} to the account's roster would cause in this node's view, or null.
+     */
+    @Nullable
+    StanzaError refusal(BareJid account, UnaryOperator<Roster> change) {
+        VersionedRoster decoded = of(account);
+        Write write = write(account, decoded, change.apply(decoded.roster.withoutNotices()));
+        return write == null ? null : write.refusal;
+    }
+
+    private @Nullable Write write(BareJid account, VersionedRoster decoded, Roster next) {
+        if (next.notices().isEmpty() && next.hasSameContacts(decoded.roster)) {
+            return null;
+        }
+        byte[] value = RosterCodec.encode(next);
+        return new Write(account, value, decoded.version, refusal(decoded.roster, next, value.length));
+    }
+
+    private @Nullable StanzaError refusal(Roster before, Roster next, int bytes) {
+        if (next.items() > limits.items() && next.items() > before.items()) {
+            return limitExceeded(RosterMeters.Limit.ITEMS, limits.items() + " contacts");
+        }
+        if (next.requests() > limits.requests() && next.requests() > before.requests()) {
+            return limitExceeded(RosterMeters.Limit.REQUESTS, limits.requests() + " pending subscription requests");
+        }
+        if (bytes > limits.bytes() && bytes > RosterCodec.encode(before).length) {
+            return limitExceeded(RosterMeters.Limit.BYTES, limits.bytes() + " bytes");
+        }
+        return null;
+    }
+
+    private StanzaError limitExceeded(RosterMeters.Limit limit, String most) {
+        meters.refused(limit);
+        return StanzaError.of(
+                Condition.RESOURCE_CONSTRAINT,
+                "a roster holds at most " + most + ": add fewer contacts, or remove some");
+    }
+
+    private interface Retry {
+        CompletionStage<RosterUpdate> attempt();
+    }
+
+    private CompletionStage<RosterUpdate> commit(
+            Committer committer, Change change, RosterUpdate draft, Retry retry, int number) {
+        meters.change();
+        return committer
+                .commit(change)
+                .handle((outcome, failed) -> {
+                    if (failed == null && outcome.applied()) {
+                        return CompletableFuture.completedStage(draft);
+                    }
+                    if (failed == null && number < MAX_ATTEMPTS) {
+                        meters.conflict();
+                        return retry.attempt();
+                    }
+                    meters.failure();
+                    return refused(CommitErrors.error(failed, "the cluster did not commit this change; try again"));
+                })
+                .thenCompose(it -> it);
+    }
+
+    private static CompletionStage<RosterUpdate> refused(StanzaError error) {
+        return CompletableFuture.completedStage(RosterUpdate.refused(error));
+    }
+}

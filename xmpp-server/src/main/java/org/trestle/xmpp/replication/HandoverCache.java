@@ -1,0 +1,81 @@
+package org.trestle.xmpp.replication;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * The encoded state of sessions that have moved away from this node, by the name of the move. The new node may ask for it before or
+ * after this node learns of the move, and again if the answer is lost. Thread-safe.
+ */
+final class HandoverCache {
+    private record Entry(CompletableFuture<byte[]> state, Timers.Timer expiry) {}
+
+    private final Timers timers;
+    private final Duration lifetime;
+    private final long maxFetchedBytes;
+
+    private final Object lock = new Object();
+
+    // Guarded by the lock.
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Integer> fetchedOldestFirst = new LinkedHashMap<>();
+    private long fetchedBytes;
+
+    /** {@code maxFetchedBytes} limits the state that is kept only in case a request is repeated. */
+    HandoverCache(Timers timers, Duration lifetime, long maxFetchedBytes) {
+        this.timers = timers;
+        this.lifetime = lifetime;
+        this.maxFetchedBytes = maxFetchedBytes;
+    }
+
+    /** Returns the future that the state of this move completes. */
+    CompletableFuture<byte[]> state(String move) {
+        synchronized (lock) {
+            return entries.computeIfAbsent(
+                            move,
+                            first -> new Entry(new CompletableFuture<>(), timers.after(lifetime, () -> remove(move))))
+                    .state();
+        }
+    }
+
+    /** Answers a request. Unless it is {@code repeatable}, the state is forgotten afterwards. */
+    CompletionStage<byte[]> fetch(String move, boolean repeatable) {
+        return state(move).whenComplete((bytes, failure) -> {
+            if (!repeatable) {
+                remove(move);
+            } else if (bytes != null) {
+                fetched(move, bytes.length);
+            }
+        });
+    }
+
+    private void fetched(String move, int bytes) {
+        synchronized (lock) {
+            if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
+                fetchedBytes += bytes;
+            }
+            // The newest one always stays, because it is the one most likely to be asked for again.
+            while (fetchedBytes > maxFetchedBytes && fetchedOldestFirst.size() > 1) {
+                remove(fetchedOldestFirst.keySet().iterator().next());
+            }
+        }
+    }
+
+    private void remove(String move) {
+        synchronized (lock) {
+            Entry entry = entries.remove(move);
+            if (entry != null) {
+                entry.expiry().cancel();
+            }
+            Integer bytes = fetchedOldestFirst.remove(move);
+            if (bytes != null) {
+                fetchedBytes -= bytes;
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package org.trestle.xmpp.replication;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoints;
+
+/** Asks the nodes of sessions whose replicas were evicted to replicate them again once there is room. Thread-safe. */
+final class ReplicaRecovery {
+    private static final String SUBJECT = "session-replicate";
+    private static final String SEPARATOR = "\n";
+    private static final int MAX_SESSIONS_PER_ROUND = 500;
+    private static final Duration ROUND = Duration.ofSeconds(2);
+
+    private final Cluster cluster;
+    private final Budget budget;
+    private final Timers timers;
+
+    /** The directory entries of the sessions that have no replica here, by session. */
+    private final Map<String, Binding> missing = new ConcurrentHashMap<>();
+
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private volatile boolean closed;
+
+    ReplicaRecovery(Cluster cluster, Endpoints endpoints, Budget budget, Timers timers) {
+        this.cluster = cluster;
+        this.budget = budget;
+        this.timers = timers;
+        cluster.rpc().register(SUBJECT, request -> {
+            for (String id : new String(request, StandardCharsets.UTF_8).split(SEPARATOR, -1)) {
+                if (endpoints.get(id) instanceof ClientSession session) {
+                    session.onLoop(session::replicaLost);
+                }
+            }
+            return CompletableFuture.completedFuture(new byte[0]);
+        });
+    }
+
+    void add(Binding session) {
+        missing.put(session.session(), session);
+        schedule();
+    }
+
+    private void schedule() {
+        if (!closed && !missing.isEmpty() && scheduled.compareAndSet(false, true)) {
+            timers.after(ROUND, () -> {
+                scheduled.set(false);
+                round();
+                schedule();
+            });
+        }
+    }
+
+    private void round() {
+        missing.values().removeIf(session -> !isUnchanged(session));
+        if (cluster.level() < Cluster.RESOURCE_LIMITS || !budget.admits(0, Priority.ANONYMOUS)) {
+            return;
+        }
+        Map<NodeId, List<Binding>> byNode = new HashMap<>();
+        missing.values().stream()
+                .limit(MAX_SESSIONS_PER_ROUND)
+                .forEach(session -> byNode.computeIfAbsent(session.node(), first -> new ArrayList<>())
+                        .add(session));
+        byNode.forEach(this::request);
+    }
+
+    /** A failed request is repeated in the next round, for as long as the session stays on its node. */
+    private void request(NodeId node, List<Binding> sessions) {
+        List<String> ids = sessions.stream().map(Binding::session).toList();
+        ids.forEach(missing::remove);
+        cluster.rpc()
+                .call(node, SUBJECT, String.join(SEPARATOR, ids).getBytes(StandardCharsets.UTF_8))
+                .whenComplete((answer, failure) -> {
+                    if (failure != null) {
+                        sessions.forEach(this::add);
+                    }
+                });
+    }
+
+    /** A session that has moved is replicated by its new node. */
+    private boolean isUnchanged(Binding session) {
+        Binding now = cluster.directory().binding(session.account(), session.resource());
+        return now != null
+                && now.session().equals(session.session())
+                && now.node().equals(session.node());
+    }
+
+    void close() {
+        closed = true;
+    }
+}

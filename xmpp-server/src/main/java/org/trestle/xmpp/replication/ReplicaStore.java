@@ -1,0 +1,289 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.PeerPriorities;
+import org.trestle.xmpp.session.SessionReplica;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StreamManagementLimits;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/**
+ * Holds the replicas of other nodes' sessions. When a session moves, it hands the state to the session's new node, from
+ * the replica or from the local session. Thread-safe.
+ */
+final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
+    static final int DELETE = 0;
+    static final int SNAPSHOT = 1;
+
+    /** How long the state of a moved session is kept for a late request. */
+    static final Duration HANDOVER_RETENTION = Duration.ofSeconds(30);
+
+    private static final String MOVE_ID_SEPARATOR = " at ";
+    private static final int HANDOVER_SHARE_DIVISOR = 8;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+    private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
+
+    private final Cluster cluster;
+    private final Directory directory;
+    private final Endpoints endpoints;
+    private final StanzaRouter router;
+    private final Timers timers;
+    private final StreamManagementLimits limits;
+    private final ReplicaTable replicas;
+    private final ReplicaRecovery recovery;
+    /** For each session, the node that sent its replica. */
+    private final Map<String, NodeId> sources = new ConcurrentHashMap<>();
+
+    private final HandoverCache handovers;
+
+    /** The payload of the previous room stanza, which the replicas of a room's occupants share. Confined to the thread that applies the log. */
+    private @Nullable Payload lastFromLog;
+
+    private volatile boolean closed;
+    private volatile boolean hasServed;
+
+    /** @param limits bound the stanzas that one replica may queue */
+    ReplicaStore(
+            Cluster cluster,
+            Endpoints endpoints,
+            StanzaRouter router,
+            Timers timers,
+            StreamManagementLimits limits,
+            Budget budget,
+            PeerPriorities priorities) {
+        this.cluster = cluster;
+        this.directory = cluster.directory();
+        this.endpoints = endpoints;
+        this.router = router;
+        this.timers = timers;
+        this.limits = limits;
+        this.replicas = new ReplicaTable(budget, priorities, this::discarded);
+        this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
+        this.handovers = new HandoverCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
+    }
+
+    @Override
+    public boolean hasReplica(String session) {
+        return replicas.containsKey(session);
+    }
+
+    /** Applies a frame of replication records. */
+    void applyFrame(NodeId from, ByteBuf frame) {
+        while (frame.isReadable()) {
+            String session = StanzaCodec.text(frame);
+            int kind = frame.getByte(frame.readerIndex());
+            if (kind == DELETE) {
+                frame.skipBytes(1);
+                replicas.remove(session);
+            } else if (kind == SNAPSHOT) {
+                frame.skipBytes(1);
+                replicas.put(session, SessionReplica.read(frame));
+                sources.put(session, from);
+                endpoints.changed();
+            } else {
+                SessionReplica replica = replicas.get(session);
+                SessionReplica listener = replica == null ? SessionReplica.unknown() : replica;
+                synchronized (listener) {
+                    listener.applyRecord(frame);
+                }
+                replicas.changed(session);
+            }
+        }
+    }
+
+    /** Called on the thread that applies the log. */
+    @Override
+    @SuppressWarnings("ReferenceEquality") // Only the same object shares its memory.
+    public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
+        SessionReplica replica = replicas.get(session);
+        if (replica == null) {
+            return;
+        }
+        boolean fits;
+        synchronized (replica) {
+            fits = replica.appendFromLog(stanza, logIndex, indexInEntry, stanza.content() == lastFromLog, limits);
+        }
+        lastFromLog = stanza.content();
+        if (fits) {
+            replicas.changed(session);
+        } else if (replicas.remove(session) != null) {
+            discarded(session, replica);
+        }
+    }
+
+    /** Ends a session whose only copy was this replica. For any other session, a new replica is requested later. */
+    private void discarded(String session, SessionReplica replica) {
+        Binding binding = binding(replica, session);
+        if (binding == null) {
+            return;
+        }
+        if (binding.waiting() && binding.node().equals(cluster.self())) {
+            end(binding);
+            cluster.bus().loop().execute(() -> {
+                synchronized (replica) {
+                    replica.rerouteUnacknowledged(router, session);
+                }
+            });
+        } else {
+            recovery.add(binding);
+        }
+    }
+
+    private void end(Binding binding) {
+        directory
+                .unbind(binding.account(), binding.resource(), binding.session())
+                .whenComplete((done, failure) -> {
+                    if (failure != null && !closed) {
+                        timers.after(RETRY_DELAY, () -> end(binding));
+                    }
+                });
+    }
+
+    private @Nullable Binding binding(SessionReplica copy, String session) {
+        Binding binding = Jid.parse(copy.address()) instanceof FullJid jid
+                ? directory.binding(jid.bareJid().toString(), jid.resource())
+                : null;
+        return binding != null && binding.session().equals(session) ? binding : null;
+    }
+
+    /**
+     * Called when this node starts serving. Moves before that are replayed log entries, whose replicas were lost with
+     * the previous process.
+     */
+    void onServing() {
+        hasServed = true;
+    }
+
+    /**
+     * Returns the ID by which both nodes refer to the move that the log is applying now. Earlier releases identify a
+     * move by the session alone.
+     */
+    String moveId(String session) {
+        return cluster.level() >= Cluster.LEVEL_DURABLE_STANDBY
+                ? session + MOVE_ID_SEPARATOR + directory.appliedIndex()
+                : session;
+    }
+
+    /**
+     * Returns the encoded state of a session that moves away from here. If the move ID is not unique, the state can be
+     * fetched only once.
+     */
+    CompletionStage<byte[]> handoverState(String moveId) {
+        return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
+    }
+
+    /**
+     * Returns the future for the state of a move. The request may arrive before or after this node applies the move.
+     */
+    private CompletableFuture<byte[]> handoverFuture(String moveId) {
+        return handovers.state(moveId);
+    }
+
+    private void completeHandover(String moveId, SessionReplica copy, int committed) {
+        ByteBuf out = Unpooled.buffer(512);
+        synchronized (copy) {
+            copy.committed(committed);
+            copy.writeForHandover(out);
+        }
+        handoverFuture(moveId).complete(ByteBufUtil.getBytes(out));
+    }
+
+    private static IllegalStateException unknownSession() {
+        return new IllegalStateException("this node has neither the session nor a replica of it");
+    }
+
+    /** Records the session's previous node, because its first snapshot may still be in flight. */
+    @Override
+    public void suspended(Binding before, Binding after) {
+        if (after.node().equals(cluster.self())) {
+            sources.put(after.session(), before.node());
+        }
+    }
+
+    @Override
+    public void moved(Binding before, Binding after) {
+        String session = before.session();
+        if (!hasServed || !before.node().equals(cluster.self())) {
+            return;
+        }
+        String moveId = moveId(session);
+        NodeId source = sources.get(session);
+        int committed = endpoints.lastCommitted(session);
+        // A session that waits on its own node, which has recovered from fencing, is handed over like a connected one.
+        if (endpoints.get(session) instanceof ClientSession here
+                && (!before.waiting() || cluster.self().equals(source))) {
+            endpoints.inLogOrder(here, () -> here.whenRestored(() -> handOver(moveId, here, committed)));
+        } else if (before.waiting() && source != null) {
+            SessionReplica replica = replicas.get(session);
+            if (replica != null) {
+                synchronized (replica) {
+                    replica.stopFollowingLog(); // The session's new node reads the log itself.
+                }
+            }
+            cluster.bus().whenDrained(source, () -> {
+                SessionReplica all = replicas.remove(session);
+                if (all != null) {
+                    completeHandover(moveId, all, committed);
+                } else {
+                    handoverFuture(moveId).completeExceptionally(unknownSession());
+                }
+            });
+        } else {
+            handoverFuture(moveId).completeExceptionally(unknownSession());
+        }
+    }
+
+    private void handOver(String moveId, ClientSession session, int committed) {
+        if (session.isClosed()) {
+            handoverFuture(moveId).completeExceptionally(unknownSession());
+            return;
+        }
+        SessionReplica copy = session.copy();
+        session.closeAfterMigration();
+        completeHandover(moveId, copy, committed);
+    }
+
+    @Override
+    public void unbound(Binding binding, Directory.Cause cause) {
+        SessionReplica replica = replicas.remove(binding.session());
+        if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
+            cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, binding.session()));
+        }
+    }
+
+    /** Starts the periodic removal of replicas whose sessions ended unnoticed. */
+    void scheduleCleanup() {
+        timers.after(CLEANUP_INTERVAL, () -> {
+            if (!closed) {
+                replicas.removeIf((session, replica) -> binding(replica, session) == null);
+                sources.keySet().removeIf(session -> !replicas.containsKey(session) && endpoints.get(session) == null);
+                scheduleCleanup();
+            }
+        });
+    }
+
+    void close() {
+        closed = true;
+        recovery.close();
+    }
+}

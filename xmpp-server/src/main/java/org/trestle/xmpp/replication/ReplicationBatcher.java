@@ -1,0 +1,180 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionReplication;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/**
+ * Collects the replication records of one event loop into one frame per loop iteration. The standby acknowledges a
+ * frame before clients receive the stanzas in it. Confined to that event loop.
+ */
+final class ReplicationBatcher {
+    /** The first byte of a replication frame. */
+    static final byte FRAME_TYPE = 0x20;
+    /** A batch above this size is sent without waiting for the end of the iteration. */
+    private static final int MAX_BATCH_BYTES = 32 << 10;
+
+    private static final int MIN_BUFFER_BYTES = 1 << 10;
+
+    private final EventLoop loop;
+    private final NodeBus bus;
+    private final Supplier<@Nullable Standby> standby;
+    private final Runnable onSendFailed;
+    private final StandbyAckQueue unconfirmed;
+    private List<ClientSession> markDirty = new ArrayList<>();
+    private @Nullable ByteBuf batch;
+    private boolean flushScheduled;
+    private boolean ackAwaited;
+    private long sentBytes;
+
+    /** The initial capacity of the next batch, estimated from the previous one, because growing a buffer copies it. */
+    private int expectedBytes = MIN_BUFFER_BYTES;
+
+    /** @param onSendFailed called when a frame could not be sent, which leaves the standby's replicas incomplete */
+    ReplicationBatcher(
+            EventLoop loop,
+            NodeBus bus,
+            StandbyAckQueue unconfirmed,
+            Supplier<@Nullable Standby> standby,
+            Runnable onSendFailed) {
+        this.loop = loop;
+        this.bus = bus;
+        this.unconfirmed = unconfirmed;
+        this.standby = standby;
+        this.onSendFailed = onSendFailed;
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** Returns the bytes of all frames so far, including the one that is being filled. */
+    long sentBytes() {
+        return sentBytes + (batch == null ? 0 : batch.readableBytes());
+    }
+
+    /** Starts a record for the session and returns the buffer to write it to. */
+    ByteBuf nextRecord(ClientSession session) {
+        if (batch != null && batch.readableBytes() > MAX_BATCH_BYTES) {
+            send();
+        }
+        ByteBuf out = batch();
+        StanzaCodec.text(out, session.id());
+        return out;
+    }
+
+    private ByteBuf batch() {
+        ByteBuf out = batch;
+        if (out == null) {
+            out = frame(expectedBytes);
+            batch = out;
+        }
+        scheduleFlush();
+        return out;
+    }
+
+    /** Schedules the session to write its pending records at the end of the iteration. */
+    void markDirty(ClientSession session) {
+        markDirty.add(session);
+        scheduleFlush();
+    }
+
+    private void scheduleFlush() {
+        if (!flushScheduled) {
+            flushScheduled = true;
+            loop.execute(this::flush);
+        }
+    }
+
+    /** See {@link SessionReplication#whenReplicated}. */
+    void whenReplicated(Runnable task) {
+        if (standby.get() == null) {
+            unconfirmed.confirm(unconfirmed.count());
+            task.run();
+        } else {
+            unconfirmed.add(task);
+            ackAwaited = true;
+            batch();
+        }
+    }
+
+    /** Runs {@code task} when all other nodes have acknowledged what this event loop has sent so far. */
+    void whenAllPeersAcknowledge(Runnable task) {
+        flush();
+        bus.onAcknowledged(task);
+    }
+
+    /**
+     * Runs {@code task} when the standby has acknowledged what this event loop has sent so far. It never runs if the
+     * standby is lost first.
+     */
+    void whenStandbyAcknowledges(Runnable task) {
+        flush();
+        Standby to = standby.get();
+        if (to != null
+                && bus.sendUrgently(to.node(), frame(MIN_BUFFER_BYTES), task) == NodeBus.SendResult.UNREACHABLE) {
+            onSendFailed.run();
+        }
+    }
+
+    private static ByteBuf frame(int bytes) {
+        return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FRAME_TYPE);
+    }
+
+    private void flush() {
+        flushScheduled = true; // Records written during the flush join this batch and do not schedule another flush.
+        List<ClientSession> now = markDirty;
+        if (!now.isEmpty()) {
+            markDirty = new ArrayList<>();
+            now.forEach(ClientSession::writeReplicationRecords);
+        }
+        flushScheduled = false;
+        send();
+    }
+
+    private void send() {
+        ByteBuf out = batch;
+        batch = null;
+        Standby to = standby.get();
+        if (out == null) {
+            return;
+        }
+        sentBytes += out.readableBytes();
+        if (to == null) {
+            out.release();
+            return;
+        }
+        expectedBytes = Math.min(MAX_BATCH_BYTES, out.readableBytes()) + MIN_BUFFER_BYTES;
+        long count = unconfirmed.count();
+        boolean urgent = ackAwaited;
+        ackAwaited = false;
+        NodeBus.SendResult verdict = urgent
+                ? bus.sendUrgently(to.node(), out, () -> unconfirmed.confirm(count))
+                : bus.sendOrQueue(to.node(), out);
+        if (verdict == NodeBus.SendResult.UNREACHABLE) {
+            onSendFailed.run();
+        }
+    }
+
+    /**
+     * Discards the current batch and releases all waiting tasks, because the standby is gone or is about to get full
+     * snapshots.
+     */
+    void reset() {
+        ByteBuf old = batch;
+        batch = null;
+        if (old != null) {
+            old.release();
+        }
+        unconfirmed.confirm(unconfirmed.count());
+    }
+}

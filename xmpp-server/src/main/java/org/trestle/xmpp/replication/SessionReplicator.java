@@ -1,0 +1,367 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.PeerPriorities;
+import org.trestle.xmpp.session.SessionMemory;
+import org.trestle.xmpp.session.SessionReplica;
+import org.trestle.xmpp.session.SessionReplication;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StreamManagementLimits;
+
+/**
+ * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state
+ * of sessions that migrate here.
+ */
+public final class SessionReplicator implements SessionReplication, AutoCloseable {
+    private static final String FETCH_SUBJECT = "session-copy";
+    private static final String HOSTS_SUBJECT = "session-has";
+    private static final int MAX_FETCH_ATTEMPTS = 4;
+
+    /** A full replication waits for the standby's acknowledgement after this many bytes, so that it fits into the bus. */
+    private static final int FULL_REPLICATION_BATCH_BYTES = 1024 * 1024;
+
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+    /** The standby counts as silent after this time. Idle members exchange heartbeats more often than that. */
+    private static final Duration SILENCE_THRESHOLD = Duration.ofMillis(550);
+
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final Timers timers;
+    private final ReplicaStore store;
+    private final ReplicationBarrier barrier;
+    private final Map<EventLoop, ReplicationBatcher> byLoop = new ConcurrentHashMap<>();
+    private final AtomicBoolean resyncScheduled = new AtomicBoolean();
+    private final List<Subscription> subscriptions;
+    private volatile @Nullable Standby standby;
+    private volatile boolean closed;
+    private volatile boolean retired;
+    private volatile boolean failover;
+
+    /** @param limits bound the stanzas that one replica may queue */
+    public SessionReplicator(
+            Cluster cluster,
+            Endpoints endpoints,
+            StanzaRouter router,
+            Timers timers,
+            StreamManagementLimits limits,
+            SessionMemory memory,
+            PeerPriorities priorities) {
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.timers = timers;
+        this.store = new ReplicaStore(cluster, endpoints, router, timers, limits, memory.replicas(), priorities);
+        this.barrier = new ReplicationBarrier(then -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, then));
+        endpoints.replicas(store);
+        store.scheduleCleanup();
+        subscriptions = List.of(
+                cluster.directory().listen(store),
+                cluster.standbys().onStandbyChange(this::onStandbyChanged),
+                cluster.onServing(this::serving),
+                store::close);
+        cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
+        cluster.rpc().register(HOSTS_SUBJECT, session -> {
+            if (!cluster.hasValidLease()) {
+                // Stanzas sent to this session may not have arrived. Their senders get them back only when the cluster
+                // declares this node lost, so the session must not move before that.
+                return CompletableFuture.failedFuture(
+                        new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
+            }
+            boolean has = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
+            return CompletableFuture.completedFuture(new byte[] {(byte) (has ? 1 : 0)});
+        });
+    }
+
+    private static String text(byte[] bytes) {
+        return new String(bytes, StandardCharsets.UTF_8);
+    }
+
+    /** Returns whether a frame from another node contains replication records. */
+    public static boolean isFrame(ByteBuf frame) {
+        return frame.isReadable() && frame.getByte(frame.readerIndex()) == ReplicationBatcher.FRAME_TYPE;
+    }
+
+    public void receive(NodeId from, ByteBuf frame) {
+        store.applyFrame(from, frame.skipBytes(1));
+    }
+
+    // Standby assignment and full replication.
+
+    private void onStandbyChanged(@Nullable Standby next) {
+        standby = next;
+        failover = next != null || (failover && cluster.level() >= Cluster.RESOURCE_LIMITS);
+        if (next != null) {
+            replicateAll(next);
+        } else {
+            byLoop.forEach((loop, batcher) -> loop.execute(batcher::reset));
+        }
+    }
+
+    /**
+     * Replicates all sessions when the node starts serving, and suspends them when it is fenced. Suspended sessions
+     * continue from the state that the standby had received.
+     */
+    private void serving(boolean now) {
+        if (now) {
+            store.onServing();
+            publishEligibility();
+            Standby current = standby;
+            if (current != null) {
+                replicateAll(current);
+            }
+            return;
+        }
+        for (EventLoop loop : endpoints.loops()) {
+            loop.execute(() -> endpoints.on(loop, endpoint -> {
+                if (endpoint instanceof ClientSession session) {
+                    session.suspend();
+                }
+            }));
+        }
+    }
+
+    /** Makes the other nodes choose a standby other than this node, or makes it eligible again. Called by one thread at a time. */
+    public void retire(boolean on) {
+        if (retired != on) {
+            retired = on;
+            publishEligibility();
+        }
+    }
+
+    private void publishEligibility() {
+        if (!closed && cluster.serving()) {
+            cluster.standbys().setAcceptsReplicas(!retired).whenComplete((done, failed) -> {
+                if (failed != null) {
+                    timers.after(RETRY_DELAY, this::publishEligibility);
+                }
+            });
+        }
+    }
+
+    /**
+     * Sends snapshots of all sessions to the standby. A node that is not serving sends nothing, because its sessions
+     * belong to its previous standby.
+     */
+    private void replicateAll(Standby to) {
+        if (!cluster.serving()) {
+            return;
+        }
+        onAllLoops(
+                (batcher, done) -> {
+                    batcher.reset();
+                    Deque<ClientSession> sessions = new ArrayDeque<>();
+                    endpoints.on(batcher.loop(), endpoint -> {
+                        if (endpoint instanceof ClientSession session) {
+                            sessions.add(session);
+                        }
+                    });
+                    replicate(to, batcher, sessions, done);
+                },
+                () -> confirmStandby(to));
+    }
+
+    private void replicate(Standby to, ReplicationBatcher batcher, Deque<ClientSession> sessions, Runnable done) {
+        long end = batcher.sentBytes() + FULL_REPLICATION_BATCH_BYTES;
+        while (!sessions.isEmpty() && batcher.sentBytes() < end) {
+            ClientSession session = sessions.remove();
+            if (!session.isClosed() && session.isResumable() && session.isReplicated()) {
+                replicateSnapshot(session);
+            }
+        }
+        batcher.whenStandbyAcknowledges(
+                sessions.isEmpty()
+                        ? done
+                        : () -> batcher.loop().execute(() -> {
+                            if (to.equals(standby) && cluster.serving()) {
+                                replicate(to, batcher, sessions, done);
+                            }
+                        }));
+    }
+
+    private void confirmStandby(Standby current) {
+        if (!cluster.serving() || !current.equals(standby)) {
+            return;
+        }
+        cluster.standbys().confirmStandby(current).whenComplete((done, failed) -> {
+            if (failed != null) {
+                timers.after(RETRY_DELAY, () -> confirmStandby(current));
+            }
+        });
+    }
+
+    /** Schedules a full replication after the bus has refused a frame, because the replicas are now incomplete. */
+    private void scheduleResync() {
+        if (resyncScheduled.compareAndSet(false, true)) {
+            timers.after(RETRY_DELAY, () -> {
+                resyncScheduled.set(false);
+                Standby current = standby;
+                if (current != null) {
+                    replicateAll(current);
+                }
+            });
+        }
+    }
+
+    /** Runs {@code work} on every event loop, and then {@code then} once each has called its completion callback. */
+    private void onAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable then) {
+        Collection<EventLoop> loops = endpoints.loops();
+        AtomicInteger left = new AtomicInteger(loops.size() + 1);
+        Runnable done = () -> {
+            if (left.decrementAndGet() == 0) {
+                then.run();
+            }
+        };
+        for (EventLoop loop : loops) {
+            loop.execute(() -> work.accept(batcher(loop), done));
+        }
+        done.run();
+    }
+
+    private ReplicationBatcher batcher(EventLoop loop) {
+        ReplicationBatcher current = byLoop.get(loop);
+        return current != null ? current : byLoop.computeIfAbsent(loop, this::newBatcher);
+    }
+
+    /** Returns whether anything was recently received from the standby, over any link. */
+    private boolean isStandbyResponsive() {
+        Standby current = standby;
+        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+            Duration silence = peer.lastHeard();
+            if (current != null && peer.id().equals(current.node())) {
+                return silence != null && silence.compareTo(SILENCE_THRESHOLD) < 0;
+            }
+        }
+        return false;
+    }
+
+    private ReplicationBatcher newBatcher(EventLoop loop) {
+        StandbyAckQueue unconfirmed =
+                new StandbyAckQueue(loop, timers, this::isStandbyResponsive, cluster.tables()::barrier);
+        return new ReplicationBatcher(loop, cluster.bus(), unconfirmed, () -> standby, this::scheduleResync);
+    }
+
+    @Override
+    public boolean hasStandby() {
+        return standby != null;
+    }
+
+    @Override
+    public boolean mayHaveFailedOver() {
+        return failover && !cluster.hasValidLease();
+    }
+
+    @Override
+    public boolean supportsFailover() {
+        return failover;
+    }
+
+    @Override
+    public ByteBuf nextRecord(ClientSession session) {
+        return batcher(session.loop()).nextRecord(session);
+    }
+
+    @Override
+    public void markDirty(ClientSession session) {
+        batcher(session.loop()).markDirty(session);
+    }
+
+    @Override
+    public void whenReplicated(ClientSession session, Runnable task) {
+        batcher(session.loop()).whenReplicated(task);
+    }
+
+    @Override
+    public void replicateSnapshot(ClientSession session) {
+        ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
+        session.copy().write(out);
+    }
+
+    @Override
+    public void deleteReplica(ClientSession session) {
+        nextRecord(session).writeByte(ReplicaStore.DELETE);
+    }
+
+    @Override
+    public void whenSafe(Endpoint endpoint, Runnable task) {
+        if (hasStandby()) {
+            barrier.await(() -> endpoint.onLoop(task));
+        } else {
+            task.run();
+        }
+    }
+
+    @Override
+    public boolean hasReplica(String session) {
+        return store.hasReplica(session);
+    }
+
+    @Override
+    public CompletionStage<SessionReplica> fetch(NodeId node, String session) {
+        String move = store.moveId(session);
+        CompletionStage<byte[]> answer =
+                node.equals(cluster.self()) ? store.handoverState(move) : fetchWithRetries(node, move, timers.nanos());
+        return answer.thenApply(bytes -> SessionReplica.readHandover(Unpooled.wrappedBuffer(bytes)));
+    }
+
+    /** Retries while the quorum is lost, for as long as the other node keeps the only replica. */
+    private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
+        return attempt(node, move, MAX_FETCH_ATTEMPTS).exceptionallyCompose(failed -> {
+            if (closed
+                    || cluster.hasValidLease()
+                    || timers.nanos() - since > ReplicaStore.HANDOVER_RETENTION.toNanos()) {
+                return CompletableFuture.failedFuture(failed);
+            }
+            CompletableFuture<Void> pause = new CompletableFuture<>();
+            timers.after(RETRY_DELAY, () -> pause.complete(null));
+            return pause.thenCompose(over -> fetchWithRetries(node, move, since));
+        });
+    }
+
+    /** The transport replaces a stuck link before the next attempt. */
+    private CompletionStage<byte[]> attempt(NodeId node, String move, int attempts) {
+        CompletionStage<byte[]> answer = ask(node, FETCH_SUBJECT, move);
+        return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> attempt(node, move, attempts - 1));
+    }
+
+    @Override
+    public CompletionStage<Boolean> hostsSession(NodeId node, String session) {
+        return ask(node, HOSTS_SUBJECT, session).thenApply(answer -> answer.length == 1 && answer[0] == 1);
+    }
+
+    private CompletionStage<byte[]> ask(NodeId node, String subject, String session) {
+        return cluster.rpc().call(node, subject, session.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        standby = null;
+        subscriptions.forEach(Subscription::close);
+        cluster.standbys().setAcceptsReplicas(false);
+    }
+}

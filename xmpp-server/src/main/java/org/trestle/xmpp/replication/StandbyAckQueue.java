@@ -1,0 +1,100 @@
+package org.trestle.xmpp.replication;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * The tasks of one event loop that wait for the standby to acknowledge earlier replication records. If the standby is
+ * silent, one of the two nodes is about to be declared lost, and the quorum decides which: a node that can still commit
+ * a log entry continues without the standby. Confined to that event loop.
+ */
+final class StandbyAckQueue {
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
+
+    /**
+     * How many checks may pass without an acknowledgement while the standby is otherwise responsive. This is longer
+     * than the replacement of a stuck link takes.
+     */
+    private static final int MAX_CHECKS_WITHOUT_ACK = 25;
+
+    private final Executor loop;
+    private final Timers timers;
+    private final BooleanSupplier isStandbyResponsive;
+    private final Supplier<CompletionStage<?>> quorumCheck;
+    private final Deque<Runnable> tasks = new ArrayDeque<>();
+    private long done;
+    private int checks;
+    private boolean watching;
+
+    /**
+     * @param isStandbyResponsive whether the standby is responsive
+     * @param quorumCheck completes normally if this node still has a quorum
+     */
+    StandbyAckQueue(
+            Executor loop,
+            Timers timers,
+            BooleanSupplier isStandbyResponsive,
+            Supplier<CompletionStage<?>> quorumCheck) {
+        this.loop = loop;
+        this.timers = timers;
+        this.isStandbyResponsive = isStandbyResponsive;
+        this.quorumCheck = quorumCheck;
+    }
+
+    void add(Runnable task) {
+        tasks.add(task);
+        if (!watching) {
+            scheduleCheck();
+        }
+    }
+
+    /** Returns the number of tasks added so far. */
+    long count() {
+        return done + tasks.size();
+    }
+
+    /** Runs those of the first {@code count} tasks that are still waiting. */
+    void confirm(long count) {
+        checks = 0;
+        run(count);
+    }
+
+    private void run(long count) {
+        while (done < count) {
+            done++;
+            tasks.remove().run();
+        }
+    }
+
+    private void scheduleCheck() {
+        watching = !tasks.isEmpty();
+        if (watching) {
+            long before = done;
+            timers.after(CHECK_INTERVAL, () -> loop.execute(() -> check(before)));
+        }
+    }
+
+    private void check(long before) {
+        if (done != before || (++checks < MAX_CHECKS_WITHOUT_ACK && isStandbyResponsive.getAsBoolean())) {
+            scheduleCheck();
+            return;
+        }
+        long count = count();
+        quorumCheck
+                .get()
+                .whenCompleteAsync(
+                        (answer, failed) -> {
+                            if (failed == null && done == before) {
+                                run(count);
+                            }
+                            scheduleCheck();
+                        },
+                        loop);
+    }
+}

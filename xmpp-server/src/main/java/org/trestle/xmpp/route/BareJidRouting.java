@@ -1,0 +1,142 @@
+package org.trestle.xmpp.route;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+
+/**
+ * Routes messages and presence addressed to a bare JID (RFC 6121 8.5.2). Unless a feature accepts the stanza, an
+ * account without an available resource gets the same response as a nonexistent one (8.5.1), which prevents account
+ * enumeration.
+ */
+final class BareJidRouting {
+    private final Directory directory;
+    private final StanzaDispatcher delivery;
+    private final CarbonRouting carbons;
+    private final RouteHooks hooks;
+    private final LocalServices services;
+    private final StanzaBouncer bounces;
+    private final RouteMeters meters;
+
+    BareJidRouting(
+            Directory directory,
+            StanzaDispatcher delivery,
+            CarbonRouting carbons,
+            RouteHooks hooks,
+            LocalServices services,
+            StanzaBouncer bounces,
+            RouteMeters meters) {
+        this.directory = directory;
+        this.delivery = delivery;
+        this.carbons = carbons;
+        this.hooks = hooks;
+        this.services = services;
+        this.bounces = bounces;
+        this.meters = meters;
+    }
+
+    static boolean isSubscription(Presence.Type type) {
+        return switch (type) {
+            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> true;
+            case AVAILABLE, UNAVAILABLE, ERROR, PROBE -> false;
+        };
+    }
+
+    /**
+     * Routes a message as in RFC 6121 8.5.2.1.1 and 8.5.2.2.1.
+     *
+     * @param excludedSession a session to skip because it was found to have ended
+     */
+    void message(BareJid account, Message message, Envelope transit, @Nullable String excludedSession) {
+        switch (message.type()) {
+            case NORMAL, CHAT -> deliverToHighestPriority(account, message, transit, excludedSession);
+            case HEADLINE -> {
+                if (!deliverToAll(account, transit, 0)) {
+                    meters.dropped(StanzaDropReason.HEADLINE_TO_NOBODY);
+                }
+            }
+            case GROUPCHAT -> bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
+            case ERROR -> meters.dropped(StanzaDropReason.ERROR_TO_NOBODY);
+        }
+    }
+
+    /** Delivers the message to each resource with the highest non-negative priority. */
+    private void deliverToHighestPriority(
+            BareJid account, Message message, Envelope transit, @Nullable String excludedSession) {
+        List<Binding> bindings = directory.bindings(account.toString());
+        int highest = -1;
+        int recipients = 0;
+        for (int i = 0; i < bindings.size(); i++) {
+            Binding binding = bindings.get(i);
+            int priority = Availability.priority(binding);
+            if (priority < Math.max(0, highest) || binding.session().equals(excludedSession)) {
+                continue;
+            }
+            recipients = priority == highest ? recipients + 1 : 1;
+            highest = priority;
+        }
+        if (recipients == 0) {
+            storeOrBounce(account, message, transit);
+            return;
+        }
+        boolean sent = false;
+        for (int i = 0; i < bindings.size(); i++) {
+            Binding binding = bindings.get(i);
+            if (Availability.priority(binding) == highest
+                    && !binding.session().equals(excludedSession)
+                    && delivery.to(binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, transit)) {
+                sent = true;
+            }
+        }
+        if (!sent) {
+            bounces.bounce(transit.stanza(), StanzaBouncer.NODE_UNREACHABLE);
+            return;
+        }
+        int deliveredPriority = highest;
+        carbons.received(account, message, transit, binding -> Availability.priority(binding) == deliveredPriority);
+    }
+
+    /**
+     * Stores or bounces a message that no resource can receive (RFC 6121 8.5.2.2.1). Resources with negative priority
+     * may still get a carbon copy of a stored message.
+     */
+    private void storeOrBounce(BareJid account, Message unmarked, Envelope transit) {
+        Message message = hooks.stampedForStorage(unmarked, account, transit);
+        if (services.undeliverable(message, account, transit.source())) {
+            meters.count(RouteOutcome.SERVED);
+            carbons.received(account, message, transit, binding -> false);
+        } else {
+            bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
+        }
+    }
+
+    /** RFC 6121 8.5.2.1.2 and 8.5.2.2.2. */
+    void presence(BareJid account, Presence presence, Envelope transit) {
+        boolean isRequest = presence.type() == Presence.Type.PROBE || isSubscription(presence.type());
+        if (isRequest && transit.source() != null && services.presence(presence, account, transit.source())) {
+            meters.count(RouteOutcome.SERVED);
+        } else if (presence.type() == Presence.Type.ERROR
+                || !deliverToAll(account, transit, Availability.MIN_PRIORITY)) {
+            meters.dropped(
+                    presence.type() == Presence.Type.ERROR
+                            ? StanzaDropReason.ERROR_TO_NOBODY
+                            : StanzaDropReason.PRESENCE_TO_NOBODY);
+        }
+    }
+
+    /** Delivers to each available resource with at least this priority. Returns false if there is none. */
+    private boolean deliverToAll(BareJid account, Envelope transit, int lowest) {
+        boolean sent = false;
+        for (Binding binding : directory.bindings(account.toString())) {
+            if (Availability.isAvailable(binding) && Availability.priority(binding) >= lowest) {
+                sent |= delivery.to(binding, RecipientMode.EACH, transit);
+            }
+        }
+        return sent;
+    }
+}

@@ -1,0 +1,109 @@
+package org.trestle.xmpp.route;
+
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Endpoints;
+
+/**
+ * Selects the connection of a component (XEP-0114) that gets a stanza: the newest reachable one. Called on any event
+ * loop.
+ */
+final class ComponentConnectionSelector {
+    private final Directory directory;
+    private final StanzaDispatcher delivery;
+    private final StanzaBouncer bounces;
+    private final ComponentReconnectBuffer reconnectBuffer;
+    private final Endpoints endpoints;
+    private final ComponentResendQueue resendQueue;
+    private final BooleanSupplier receiptsEnabled;
+
+    /** @param receiptsEnabled whether other nodes send delivery receipts for components */
+    ComponentConnectionSelector(
+            Directory directory,
+            StanzaDispatcher delivery,
+            StanzaBouncer bounces,
+            ComponentReconnectBuffer reconnectBuffer,
+            Endpoints endpoints,
+            ComponentResendQueue resendQueue,
+            BooleanSupplier receiptsEnabled) {
+        this.resendQueue = resendQueue;
+        this.receiptsEnabled = receiptsEnabled;
+        this.directory = directory;
+        this.delivery = delivery;
+        this.bounces = bounces;
+        this.reconnectBuffer = reconnectBuffer;
+        this.endpoints = endpoints;
+    }
+
+    /**
+     * Routes a stanza to a component. Runs on the sender's event loop.
+     *
+     * @param excludedConnection a connection that was found to be closed, although the directory may still list it
+     */
+    void route(String domain, Envelope transit, @Nullable String excludedConnection) {
+        if (reconnectBuffer.appendIfBuffering(domain, transit)) {
+            return;
+        }
+        Attachment active = directory.active(domain);
+        if (resendQueue.hasUnconfirmedElsewhere(domain, active)) {
+            if (reconnectBuffer.block(domain, transit)) {
+                resendQueue.await(domain);
+            } else {
+                bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+            }
+        } else if (active == null) {
+            routeWithoutConnection(domain, transit);
+        } else if (active.connection().equals(excludedConnection) || !sendTo(active, RecipientMode.ADDRESS, transit)) {
+            routeToStandby(domain, transit, excludedConnection == null ? active.connection() : excludedConnection);
+        }
+    }
+
+    private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope transit) {
+        boolean isTracked = receiptsEnabled.getAsBoolean()
+                && !delivery.isHere(connection.node())
+                && transit.hops() <= Envelope.MAX_HOPS;
+        if (!isTracked) {
+            return delivery.to(connection.node(), connection.connection(), recipient, transit);
+        }
+        ComponentResendQueue.Outcome outcome = resendQueue.send(connection, transit);
+        if (outcome == ComponentResendQueue.Outcome.REFUSED) {
+            bounces.bounce(transit.asSent(), StanzaBouncer.SLOW);
+        }
+        return outcome != ComponentResendQueue.Outcome.UNREACHABLE;
+    }
+
+    /**
+     * Handles a stanza for a component without a directory entry. A connection that is being drained gets stanzas until
+     * its stream ends; after that they are buffered until the component reconnects.
+     */
+    private void routeWithoutConnection(String domain, Envelope transit) {
+        Endpoint leaving = reconnectBuffer.isReconnecting(domain)
+                ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
+                : null;
+        boolean delivered = leaving != null && delivery.deliverLocally(leaving, RecipientMode.ONLY, transit);
+        if (!delivered && !reconnectBuffer.buffer(domain, transit)) {
+            bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        }
+    }
+
+    /** Falls back to an older connection when a newer one is gone. */
+    private void routeToStandby(String domain, Envelope transit, String gone) {
+        long below = Long.MAX_VALUE;
+        for (Attachment attachment : directory.attachments(domain)) {
+            if (attachment.connection().equals(gone)) {
+                below = attachment.index();
+            }
+        }
+        for (Attachment attachment : directory.attachments(domain)) {
+            if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, transit)) {
+                return;
+            }
+        }
+        if (!reconnectBuffer.buffer(domain, transit)) {
+            bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package org.trestle.xmpp.route;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** Returns undeliverable stanzas to their senders as errors, where an error is allowed (RFC 6120 8.3.1, RFC 6121 8). */
+final class StanzaBouncer {
+    static final StanzaError SERVICE_UNAVAILABLE = StanzaError.of(Condition.SERVICE_UNAVAILABLE);
+    static final StanzaError NODE_UNREACHABLE = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE, "the node of the recipient cannot be reached at the moment; try again");
+    static final StanzaError NODE_LOST = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE,
+            "the recipient's node failed; this stanza may or may not have been delivered");
+    static final StanzaError COMPONENT_AWAY =
+            StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
+    static final StanzaError SLOW =
+            StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
+    static final StanzaError LOST_ON_THE_WAY = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
+
+    static final StanzaError OVERTAKEN = StanzaError.of(
+            Condition.RECIPIENT_UNAVAILABLE,
+            "the recipient moved while this stanza was in flight and has already received later "
+                    + "ones; send it again");
+
+    private final StanzaRouter router;
+    private final RouteMeters meters;
+
+    StanzaBouncer(StanzaRouter router, RouteMeters meters) {
+        this.router = router;
+        this.meters = meters;
+    }
+
+    /** Answers with {@code error}, or drops and counts a stanza that must not be answered. */
+    void bounce(Stanza stanza, StanzaError error) {
+        Stanza reply = mayBounce(stanza) ? error.error(stanza) : null;
+        if (reply == null || reply.to() == null) {
+            meters.dropped(dropReason(stanza));
+        } else {
+            meters.bounced(error.condition());
+            router.route(reply, null);
+        }
+    }
+
+    void bounce(Stanza stanza, Condition condition, @Nullable String text) {
+        bounce(stanza, text == null ? StanzaError.of(condition) : StanzaError.of(condition, text));
+    }
+
+    /**
+     * Among presence stanzas, only available presence and the subscription types (RFC 6121 3) are bounced. No sender
+     * waits for an error to unavailable presence.
+     */
+    private static boolean mayBounce(Stanza stanza) {
+        return !(stanza instanceof Presence presence)
+                || presence.type() == Presence.Type.AVAILABLE
+                || BareJidRouting.isSubscription(presence.type());
+    }
+
+    private static StanzaDropReason dropReason(Stanza stanza) {
+        if (stanza.isError()) {
+            return StanzaDropReason.ERROR_TO_NOBODY;
+        }
+        return stanza instanceof Iq ? StanzaDropReason.RESULT_TO_NOBODY : StanzaDropReason.PRESENCE_TO_NOBODY;
+    }
+}

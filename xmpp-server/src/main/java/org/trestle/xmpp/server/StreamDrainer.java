@@ -1,0 +1,300 @@
+package org.trestle.xmpp.server;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.component.ComponentDrainer;
+import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.SessionHandover;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.stream.StreamRedirector;
+
+/**
+ * Drains this node for {@code node drain}, {@code xmpp drain} and a graceful shutdown, and decides whether it accepts new
+ * connections. Thread-safe.
+ *
+ * <p>A resumable session never gets a stream error, because clients such as Jitsi's then forget their resumption ID. Its
+ * connection is closed, and if the client does not resume elsewhere soon, another node adopts the session. Other sessions end
+ * with {@code see-other-host}. A drain proceeds in steps, so that the other nodes do not get all logins at once.
+ */
+final class StreamDrainer {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamDrainer.class);
+
+    /** How long a shutdown waits for the handover. The standby takes over the sessions that are left. */
+    static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
+
+    private static final Duration STEP = Duration.ofMillis(250);
+    private static final Duration SHUTDOWN_STEP = Duration.ofMillis(100);
+
+    /** A drain disconnects all clients within this many steps, which is half a minute. */
+    private static final int MAX_STEPS = 120;
+
+    private static final int MIN_SESSIONS_PER_STEP = 20;
+
+    /** How long a drain waits for a client's acknowledgement, or for its last stanzas to reach their receivers. */
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Most clients resume within this time, which saves moving their sessions twice. */
+    private static final Duration RESUME_GRACE = Duration.ofSeconds(4);
+
+    /** A client that logs in during a drain gets this long to enable resumption. */
+    private static final Duration ENABLE_GRACE = Duration.ofSeconds(2);
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Endpoints endpoints;
+    private final Sessions sessions;
+    private final SessionHandover handover;
+    private final SessionReplicator standby;
+    private final Object lock = new Object();
+
+    /** When the drain reached each session, in nanoseconds. */
+    private final Map<String, Long> reached = new HashMap<>();
+
+    private @Nullable StreamRedirector otherNodes;
+    private @Nullable ComponentDrainer componentDrainer;
+    private @Nullable String host;
+    private @Nullable CompletableFuture<Void> shutdown;
+    private long shutdownDeadline;
+    private Timers.@Nullable Timer next;
+    private Instant began = Instant.EPOCH;
+    private int sessionsPerStep;
+    private boolean closed;
+
+    private volatile boolean acceptsClients = true;
+    private volatile boolean acceptsComponents = true;
+    private volatile Runnable onAcceptingChanged = () -> {};
+
+    StreamDrainer(
+            Cluster cluster,
+            Timers timers,
+            Endpoints endpoints,
+            Sessions sessions,
+            SessionHandover handover,
+            SessionReplicator standby) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.endpoints = endpoints;
+        this.sessions = sessions;
+        this.handover = handover;
+        this.standby = standby;
+    }
+
+    boolean acceptsClients() {
+        return acceptsClients;
+    }
+
+    boolean acceptsComponents() {
+        return acceptsComponents;
+    }
+
+    /** The listener must not block. */
+    void onAcceptingChanged(Runnable listener) {
+        onAcceptingChanged = listener;
+    }
+
+    /** Drains clients and components to other nodes; null cancels that. */
+    void drainNode(@Nullable RedirectTargets targets) {
+        synchronized (lock) {
+            otherNodes = targets == null ? null : new StreamRedirector(targets::forClients);
+            componentDrainer = targets == null
+                    ? null
+                    : new ComponentDrainer(
+                            cluster, endpoints, timers, new StreamRedirector(port -> targets.forComponents()));
+            restart();
+        }
+    }
+
+    /** Drains clients only, and redirects those that cannot resume to {@code target}; null cancels that. */
+    void drainClients(@Nullable String target) {
+        synchronized (lock) {
+            host = target;
+            restart();
+        }
+    }
+
+    /** Hands all resumable sessions over at once. Completes when that is done or impossible, and never fails. */
+    CompletionStage<Void> handOverForShutdown() {
+        synchronized (lock) {
+            CompletableFuture<Void> done = shutdown;
+            if (done == null) {
+                done = new CompletableFuture<>();
+                shutdown = done;
+                shutdownDeadline = timers.nanos() + SHUTDOWN_TIMEOUT.toNanos();
+                restart();
+            }
+            return done;
+        }
+    }
+
+    private boolean isActive() {
+        return otherNodes != null || host != null || shutdown != null;
+    }
+
+    private void restart() {
+        reached.clear();
+        began = timers.now();
+        sessionsPerStep = Math.max(MIN_SESSIONS_PER_STEP, (sessions.size() + MAX_STEPS - 1) / MAX_STEPS);
+        step();
+    }
+
+    private void step() {
+        synchronized (lock) {
+            cancelStep();
+            if (closed) {
+                return;
+            }
+            handover.enable(isActive());
+            standby.retire(isActive());
+            updateAccepting();
+            if (!isActive()) {
+                return;
+            }
+            CompletableFuture<Void> stopping = shutdown;
+            next = timers.after(stopping == null ? STEP : SHUTDOWN_STEP, this::step);
+            if (cluster.serving()) {
+                if (componentDrainer != null) {
+                    componentDrainer.step();
+                }
+                handover.step();
+                disconnectClients();
+            }
+            if (stopping != null && isShutdownReady()) {
+                cancelStep();
+                stopping.complete(null);
+            }
+        }
+    }
+
+    /**
+     * Refusing connections makes proxies and clients try the next node. If {@code xmpp drain} leaves no node to try, new
+     * clients are accepted and redirected to its host.
+     */
+    private void updateAccepting() {
+        boolean components = otherNodes == null && shutdown == null;
+        String redirect = components && !handover.isPossible() ? host : null;
+        boolean clients = components && (host == null || redirect != null);
+        sessions.redirectTo(redirect);
+        if (clients != acceptsClients || components != acceptsComponents) {
+            acceptsClients = clients;
+            acceptsComponents = components;
+            onAcceptingChanged.run();
+        }
+    }
+
+    private void disconnectClients() {
+        long now = timers.nanos();
+        int quota = shutdown == null ? sessionsPerStep : Integer.MAX_VALUE;
+        reached.keySet().removeIf(id -> endpoints.get(id) == null);
+        String target = host;
+        StreamRedirector referrals = target == null ? otherNodes : new StreamRedirector(port -> List.of(target));
+        for (Endpoint endpoint : endpoints.all()) {
+            if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isArriving()) {
+                continue;
+            }
+            boolean keep = session.isResumable() && handover.isPossible();
+            if (!keep && (referrals == null || !mayRedirect(session, referrals))) {
+                continue;
+            }
+            Long since = reached.get(session.id());
+            if (since == null) {
+                if (quota-- <= 0) {
+                    continue;
+                }
+                // The client of a session that is already detached is not expected soon.
+                since = session.isDetached() ? now - RESUME_GRACE.toNanos() : now;
+                reached.put(session.id(), since);
+            }
+            if (keep) {
+                handOver(session, Duration.ofNanos(now - since));
+            } else if (referrals != null) {
+                session.leave(() -> referrals.next(session.stream().port()), now - since > ACK_TIMEOUT.toNanos());
+            }
+        }
+    }
+
+    /** A resumable session ends only if the operator has named a host and no other node can continue it. */
+    private boolean mayRedirect(ClientSession session, StreamRedirector referrals) {
+        if (session.isResumable()) {
+            return sessions.redirectHost() != null;
+        }
+        boolean justBound = session.since().isAfter(began)
+                && session.since().plus(ENABLE_GRACE).isAfter(timers.now());
+        return shutdown == null && !justBound && referrals.hasTargets();
+    }
+
+    private void handOver(ClientSession session, Duration waited) {
+        session.detach();
+        if (handover.canMoveDetached() && (shutdown != null || waited.compareTo(RESUME_GRACE) >= 0)) {
+            handover.offer(session, waited.compareTo(ACK_TIMEOUT) > 0);
+        }
+    }
+
+    private boolean isShutdownReady() {
+        if (!cluster.serving() || !handover.isPossible()) {
+            return true;
+        }
+        int left = handover.inherited()
+                + count(session -> session.isArriving() || (session.isResumable() && handover.canMoveDetached()));
+        if (timers.nanos() - shutdownDeadline >= 0) {
+            LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
+            return true;
+        }
+        return !handover.isInProgress() && (left == 0 || handover.isRefusedByAll());
+    }
+
+    private int count(Predicate<ClientSession> which) {
+        return (int) endpoints.all().stream()
+                .filter(endpoint -> endpoint instanceof ClientSession session && which.test(session))
+                .count();
+    }
+
+    /** What a shutdown at this moment would disturb. */
+    DrainProgress remaining(int components) {
+        synchronized (lock) {
+            if (!isActive()) {
+                return new DrainProgress(sessions.size(), components, null, false);
+            }
+            // In a cluster of mixed releases, detached sessions stay until the standby takes them over.
+            int leftToStandby =
+                    handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
+            return new DrainProgress(
+                    Math.max(0, sessions.size() - leftToStandby) + handover.inherited(),
+                    components,
+                    componentDrainer == null ? null : componentDrainer.moving(),
+                    cluster.serving()
+                            && (handover.isInProgress() || !cluster.standbys().isDispensable()));
+        }
+    }
+
+    private void cancelStep() {
+        if (next != null) {
+            next.cancel();
+            next = null;
+        }
+    }
+
+    void close() {
+        synchronized (lock) {
+            closed = true;
+            cancelStep();
+            handover.enable(false);
+            if (shutdown != null) {
+                shutdown.complete(null);
+            }
+        }
+    }
+}

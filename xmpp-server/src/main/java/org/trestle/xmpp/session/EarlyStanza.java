@@ -1,0 +1,41 @@
+package org.trestle.xmpp.session;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+
+/**
+ * A stanza that was delivered to a migrating session before its replica arrived. The sender's session and sequence
+ * number are kept so that duplicates can be filtered once the replica is restored. The number is 0 if the stanza has
+ * none.
+ */
+record EarlyStanza(UnacknowledgedQueue.Sent sent, String sender, int sequenceNumber) {
+    /**
+     * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. Earlier
+     * ones may have arrived late because the previous node forwarded them.
+     */
+    static List<EarlyStanza> inOrder(List<EarlyStanza> arrived) {
+        Map<String, Queue<EarlyStanza>> bySender = new HashMap<>();
+        for (EarlyStanza each : arrived) {
+            if (each.sequenceNumber != 0) {
+                bySender.computeIfAbsent(
+                                each.sender,
+                                first -> new PriorityQueue<>(
+                                        (a, b) -> Integer.signum(a.sequenceNumber - b.sequenceNumber)))
+                        .add(each);
+            }
+        }
+        List<EarlyStanza> all = new ArrayList<>(arrived.size());
+        for (EarlyStanza each : arrived) {
+            all.add(
+                    each.sequenceNumber == 0
+                            ? each
+                            : Objects.requireNonNull(bySender.get(each.sender)).remove());
+        }
+        return all;
+    }
+}

@@ -1,0 +1,56 @@
+package org.trestle.xmpp.session;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.Jid;
+
+/**
+ * Preserves stanza order (RFC 6120 10.1) for a session that has rebound a full JID from another node. Stanzas in flight
+ * to the previous session are forwarded here, and may arrive after later stanzas that the same sender has sent
+ * directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a limited number
+ * of senders. Confined to the session's event loop.
+ */
+final class RebindOrderGuard {
+    /** The number of senders that are tracked. Reordering is not detected for further senders. */
+    static final int MAX_SENDERS = 1_000;
+
+    /** How long a stanza can be in flight to the previous session. */
+    static final Duration MAX_IN_FLIGHT_TIME = Duration.ofSeconds(10);
+
+    /** The lowest hop count seen from each sender. */
+    private final Map<Jid, Integer> minHopsBySender = new HashMap<>();
+
+    private final long expiryNanos;
+
+    /** @param now the current time of {@link SessionContext#nanos} */
+    RebindOrderGuard(long now) {
+        expiryNanos = now + MAX_IN_FLIGHT_TIME.toNanos();
+    }
+
+    /**
+     * Returns whether a stanza has been overtaken. A stanza with more hops is older than one with fewer hops from the
+     * same sender.
+     *
+     * @param hops the router's hop count, which is at most 1 for a stanza sent directly to this session
+     */
+    boolean isOvertaken(@Nullable Jid from, int hops) {
+        if (from == null) {
+            return false;
+        }
+        int path = Math.max(1, hops);
+        Integer shortest = minHopsBySender.get(from);
+        if (shortest != null && path > shortest) {
+            return true;
+        }
+        if (shortest == null ? minHopsBySender.size() < MAX_SENDERS : path < shortest) {
+            minHopsBySender.put(from, path);
+        }
+        return false;
+    }
+
+    boolean isExpired(long now) {
+        return now - expiryNanos >= 0;
+    }
+}

@@ -1,0 +1,174 @@
+package org.trestle.xmpp.session;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stream.BindResult;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * Binds resources (RFC 6120 7), with one log entry per binding. The {@link ConflictPolicy} decides what happens if a
+ * resource is in use. The log makes the final decision, because two nodes may both see the same resource as free.
+ */
+final class ResourceBinder {
+    /** Limits the renaming attempts. A random suffix conflicts only if another client has guessed it. */
+    private static final int MAX_RENAME_ATTEMPTS = 3;
+
+    private static final StanzaError RESOURCE_IN_USE =
+            StanzaError.of(Condition.CONFLICT, "another session of this account has this resource");
+
+    private final Sessions sessions;
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final SessionSettings settings;
+    private final SessionLivenessProbe livenessProbe;
+    private final Predicate<BareJid> isInfrastructure;
+    private final RandomNames names = new RandomNames();
+
+    /** @param isInfrastructure see {@link StreamFeatures#isInfrastructure} */
+    ResourceBinder(
+            Sessions sessions,
+            Cluster cluster,
+            Endpoints endpoints,
+            SessionSettings settings,
+            Predicate<BareJid> isInfrastructure) {
+        this.sessions = sessions;
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.settings = settings;
+        this.livenessProbe = new SessionLivenessProbe(cluster, endpoints, sessions.context());
+        this.isInfrastructure = isInfrastructure;
+    }
+
+    /** A bind request in progress, and the result that its client is waiting for. */
+    private record Claim(XmppStream stream, ConflictPolicy policy, int names, CompletableFuture<BindResult> result) {}
+
+    CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
+        CompletableFuture<BindResult> result = new CompletableFuture<>();
+        FullJid jid;
+        try {
+            jid = account.withResource(resource == null ? names.of(8) : resource);
+        } catch (IllegalArgumentException illegal) {
+            result.complete(refused(StanzaError.of(Condition.BAD_REQUEST, "the resource is not valid")));
+            return result;
+        }
+        Binding former = cluster.directory().binding(account.toString(), jid.resource());
+        if (former != null && isInfrastructure.test(account)) {
+            Claim claim = new Claim(stream, ConflictPolicy.REPLACE, 1, result);
+            livenessProbe
+                    .isAlive(former)
+                    .thenAccept(alive -> stream.loop().execute(() -> {
+                        if (alive) {
+                            result.complete(refused(RESOURCE_IN_USE));
+                        } else {
+                            claim(claim, jid);
+                        }
+                    }));
+            return result;
+        }
+        Claim claim = new Claim(stream, settings.conflictPolicy(), 1, result);
+        if (isInUse(jid)) {
+            resolveConflict(claim, jid);
+        } else {
+            claim(claim, jid);
+        }
+        return result;
+    }
+
+    BindResult refused(StanzaError error) {
+        sessions.context().meters().refused();
+        return new BindResult.Refused(error);
+    }
+
+    /** Returns whether the resource is bound by a session that is not known to be detached. */
+    private boolean isInUse(FullJid jid) {
+        Binding binding = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
+        return binding != null && !binding.session().equals(detachedSessionId(binding));
+    }
+
+    /** Returns the ID of the session with this directory entry if it is detached, or else null. */
+    private @Nullable String detachedSessionId(@Nullable Binding binding) {
+        if (binding != null && binding.waiting()) {
+            return binding.session();
+        }
+        return binding != null
+                        && endpoints.get(binding.session()) instanceof ClientSession session
+                        && session.isDetached()
+                ? session.id()
+                : null;
+    }
+
+    private void resolveConflict(Claim claim, FullJid jid) {
+        switch (claim.policy) {
+            case REPLACE -> claim(claim, jid);
+            case REFUSE -> claim.result.complete(refused(RESOURCE_IN_USE));
+            case RENAME -> {
+                if (claim.names > MAX_RENAME_ATTEMPTS) {
+                    claim.result.complete(refused(RESOURCE_IN_USE));
+                } else {
+                    claim(new Claim(claim.stream, claim.policy, claim.names + 1, claim.result), names.renamed(jid));
+                }
+            }
+        }
+    }
+
+    private void claim(Claim claim, FullJid jid) {
+        Directory directory = cluster.directory();
+        String account = jid.bareJid().toString();
+        Binding former = directory.binding(account, jid.resource());
+        int maxSessions = settings.maxSessions();
+        if (former == null && directory.bindings(account).size() >= maxSessions) {
+            claim.result.complete(refused(StanzaError.of(
+                    Condition.RESOURCE_CONSTRAINT,
+                    "this account has " + maxSessions + " sessions, no more are allowed")));
+            return;
+        }
+        if (former == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {
+            claim.result.complete(refused(StanzaError.of(
+                    Condition.RESOURCE_CONSTRAINT,
+                    "the cluster has no memory left for more sessions; try again later")));
+            return;
+        }
+        ClientSession session = new ClientSession(cluster.self() + "." + names.of(8), jid, claim.stream, sessions);
+        if (former != null && !former.node().equals(cluster.self())) {
+            session.guardOrderAfterRebind();
+        }
+        sessions.register(session);
+        CompletionStage<Optional<Binding>> bound = claim.policy == ConflictPolicy.REPLACE
+                ? directory
+                        .bind(account, jid.resource(), session.id(), Availability.connected())
+                        .thenApply(Optional::of)
+                : directory.bindFree(
+                        account, jid.resource(), session.id(), Availability.connected(), detachedSessionId(former));
+        bound.whenComplete((binding, failed) -> session.onLoop(() -> {
+            if (failed != null || session.isClosed()) {
+                failed(claim, session, failed);
+            } else if (binding.isEmpty()) {
+                // Another session bound the resource first, so this session has no directory entry to remove.
+                session.bound();
+                session.closed();
+                resolveConflict(claim, jid);
+            } else {
+                session.bound();
+                claim.result.complete(new BindResult.Bound(jid, session));
+            }
+        }));
+    }
+
+    /** Refuses the binding. The entry may or may not have been committed, so a removal is submitted after it. */
+    private void failed(Claim claim, ClientSession session, @Nullable Throwable failed) {
+        claim.result.complete(refused(CommitErrors.error(failed, "the cluster did not answer; try again")));
+        session.closed();
+        sessions.unbind(session.address(), session.id());
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.xmpp.session;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+
+/** Checks whether the client of a session on any node still responds. Thread-safe. */
+final class SessionLivenessProbe {
+    private static final String SUBJECT = "session-answers";
+
+    /**
+     * How long the client has to respond, including the second that it takes to notice the response. This must be less
+     * than the 3 s timeout of requests between nodes.
+     */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final SessionContext context;
+
+    SessionLivenessProbe(Cluster cluster, Endpoints endpoints, SessionContext context) {
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.context = context;
+        cluster.rpc()
+                .register(
+                        SUBJECT,
+                        id -> probeLocal(new String(id, StandardCharsets.UTF_8))
+                                .thenApply(alive -> new byte[] {(byte) (alive ? 1 : 0)}));
+    }
+
+    /** Completes with whether the client responded, or with false if its node cannot be asked. */
+    CompletionStage<Boolean> isAlive(Binding binding) {
+        return binding.node().equals(cluster.self())
+                ? probeLocal(binding.session())
+                : cluster.rpc()
+                        .call(binding.node(), SUBJECT, binding.session().getBytes(StandardCharsets.UTF_8))
+                        .handle((answer, failed) -> failed == null && answer.length > 0 && answer[0] == 1);
+    }
+
+    private CompletionStage<Boolean> probeLocal(String id) {
+        if (!(endpoints.get(id) instanceof ClientSession session) || session.isDetached()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        CompletableFuture<Boolean> alive = new CompletableFuture<>();
+        session.onLoop(() -> {
+            long asked = context.nanos();
+            session.ping();
+            context.timers()
+                    .after(
+                            RESPONSE_TIMEOUT,
+                            () -> session.onLoop(() -> alive.complete(session.hasReceivedSince(asked))));
+        });
+        return alive;
+    }
+}

@@ -1,0 +1,363 @@
+package org.trestle.xmpp.session;
+
+import io.netty.channel.EventLoop;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * Moves sessions from other nodes to this one, either because the client resumes here or because this node adopts a
+ * detached session. One log entry moves the session in the directory, and this node then fetches the state from the
+ * node that last had it.
+ */
+final class SessionMigration implements Directory.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(SessionMigration.class);
+
+    /**
+     * Separates the session ID from the local part in the resumption ID of an anonymous user, who gets a new name with
+     * each login.
+     */
+    private static final char ID_SEPARATOR = '/';
+    /**
+     * How long the senders' nodes buffer stanzas for a session of a failed node. After that, the standby adopts the
+     * session.
+     */
+    private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
+    /** How long a resuming client waits for its previous node to answer or be declared lost. */
+    private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(8);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration QUERY_INTERVAL = Duration.ofMillis(250);
+
+    /**
+     * A previous node that is still running forwards the stanzas sent to it before the move was known. The restore
+     * waits this long for them, so that they can be put in order.
+     */
+    private static final int STRAGGLERS_MILLIS = 150;
+
+    /** A session whose migration to this node is in progress. */
+    private record Migration(ClientSession session, CompletableFuture<SessionReplica> replica) {}
+
+    private final Sessions sessions;
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final SessionReplication replication;
+    private final Timers timers;
+    private final Map<String, Migration> incoming = new ConcurrentHashMap<>();
+
+    /** False while a starting node replays old log entries. */
+    private volatile boolean hasServed;
+
+    SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints) {
+        this.sessions = sessions;
+        this.cluster = cluster;
+        this.endpoints = endpoints;
+        this.replication = sessions.context().replication();
+        this.timers = sessions.context().timers();
+    }
+
+    /** Returns the resumption ID that the client is given (XEP-0198 3). */
+    static String resumptionId(ClientSession session) {
+        String local = session.address().bareJid().local();
+        return AnonymousNames.matchesFormat(local) ? session.id() + ID_SEPARATOR + local : session.id();
+    }
+
+    static String sessionId(String name) {
+        int of = name.indexOf(ID_SEPARATOR);
+        return of < 0 ? name : name.substring(0, of);
+    }
+
+    /** Returns the directory entry of the session with this resumption ID, or null if there is none. */
+    @Nullable
+    Binding find(BareJid account, String name) {
+        int of = name.indexOf(ID_SEPARATOR);
+        String owner = of < 0 ? account.toString() : name.substring(of + 1) + '@' + account.domain();
+        for (Binding binding : cluster.directory().bindings(owner)) {
+            if (binding.session().equals(sessionId(name))) {
+                return binding;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether a migration of the session to this node is in progress. Thread-safe. */
+    boolean isIncoming(String session) {
+        return incoming.containsKey(session);
+    }
+
+    /** Runs {@code task} after a short delay, for retries. */
+    <T> CompletionStage<T> retryShortly(Supplier<? extends CompletionStage<T>> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        timers.after(
+                POLL_INTERVAL,
+                () -> task.get().whenComplete((value, failed) -> {
+                    if (failed == null) {
+                        result.complete(value);
+                    } else {
+                        result.completeExceptionally(failed);
+                    }
+                }));
+        return result;
+    }
+
+    /**
+     * Resumes a session of another node for a client that has connected to this one.
+     *
+     * @param acknowledged how many stanzas the client has received
+     */
+    CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, int acknowledged) {
+        return migrate(stream, known, acknowledged, () -> claim(known, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
+    }
+
+    /** Moves the session here, and retries from its new location if another node moved it first. */
+    private CompletionStage<Optional<Binding>> claim(Binding known, long deadlineNanos) {
+        return locate(known, deadlineNanos)
+                .thenCompose(from -> from.isEmpty()
+                        ? CompletableFuture.completedFuture(from)
+                        : cluster.directory()
+                                .move(from.get())
+                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(known)
+                                        ? retryShortly(() -> claim(known, deadlineNanos))
+                                        : CompletableFuture.completedFuture(moved)));
+    }
+
+    private boolean isAtAnotherNode(Binding known) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        return now != null
+                && now.session().equals(known.session())
+                && (now.waiting() || !now.node().equals(cluster.self()));
+    }
+
+    /** Takes over a session without its client, if it is still where {@code from} says. It stays detached here. */
+    CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
+        return migrate(
+                new DetachedStream(loop), from, null, () -> cluster.directory().move(from));
+    }
+
+    private CompletionStage<ResumeResult> migrate(
+            XmppStream stream,
+            Binding known,
+            @Nullable Integer acknowledged,
+            Supplier<CompletionStage<Optional<Binding>>> move) {
+        ClientSession session = new ClientSession(known.session(), jid(known), stream, sessions);
+        session.awaitReplica();
+        Migration now = new Migration(session, new CompletableFuture<>());
+        if (incoming.putIfAbsent(session.id(), now) != null) {
+            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
+        }
+        endpoints.expect(session.id(), true);
+        CompletableFuture<ResumeResult> result = new CompletableFuture<>();
+        move.get()
+                .thenCompose(moved -> moved.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : now.replica.thenApply(
+                                replica -> (Runnable) () -> session.restore(replica, moved.get(), acknowledged)))
+                .whenComplete((restore, failed) -> session.onLoop(() -> {
+                    incoming.remove(session.id());
+                    endpoints.expect(session.id(), false);
+                    result.complete(restore == null ? failed(session, failed) : restored(session, restore));
+                }));
+        return result;
+    }
+
+    private ResumeResult restored(ClientSession session, Runnable restore) {
+        restore.run();
+        if (session.isSuperseded()) {
+            session.dropConnection();
+            return new ResumeResult
+                    .NotNow(); // The node was fenced meanwhile; it keeps the session for the next attempt.
+        }
+        sessions.context().meters().resumed();
+        return new ResumeResult.Resumed(session, session.management().handled());
+    }
+
+    private ResumeResult failed(ClientSession session, @Nullable Throwable failure) {
+        sessions.context().meters().notResumed();
+        if (endpoints.get(session.id()) != session) {
+            return failure == null ? notFound() : new ResumeResult.NotNow();
+        }
+        LOG.info(
+                "session={} ended: its previous node did not hand over its state: {}",
+                session.address().bareJid(),
+                String.valueOf(failure));
+        session.closed();
+        return notFound();
+    }
+
+    private static FullJid jid(Binding binding) {
+        return BareJid.of(binding.account()).withResource(binding.resource());
+    }
+
+    private static ResumeResult notFound() {
+        return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, null);
+    }
+
+    /**
+     * Waits until the session can be taken, because its node was lost or has confirmed that it can hand it over. The result
+     * is its location at that moment, or empty if it has ended. Fails if its node does not answer in time.
+     */
+    private CompletionStage<Optional<Binding>> locate(Binding known, long deadlineNanos) {
+        CompletableFuture<Optional<Binding>> location = new CompletableFuture<>();
+        AtomicBoolean denied = new AtomicBoolean();
+        pollDirectory(known, deadlineNanos, location, denied);
+        queryHostNode(known, location, denied);
+        return location;
+    }
+
+    /**
+     * Polls the session's node until it confirms that it has the session. A negative answer is not final: that node may
+     * be about to receive the session, or may just have left it to its standby, which the directory will then show.
+     */
+    private void queryHostNode(Binding known, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        if (now != null && !location.isDone()) {
+            replication.hostsSession(now.node(), known.session()).whenComplete((has, failed) -> {
+                if (Boolean.TRUE.equals(has)) {
+                    location.complete(Optional.of(now));
+                } else {
+                    denied.set(failed == null);
+                    timers.after(QUERY_INTERVAL, () -> queryHostNode(known, location, denied));
+                }
+            });
+        }
+    }
+
+    private void pollDirectory(
+            Binding known, long deadlineNanos, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        if (now == null || !now.session().equals(known.session())) {
+            location.complete(Optional.empty());
+        } else if (now.waiting()) {
+            location.complete(Optional.of(now));
+        } else if (timers.nanos() - deadlineNanos >= 0) {
+            if (denied.get()) {
+                location.complete(Optional.empty());
+            } else {
+                // The session may still exist, so the client must keep its resumption ID and retry.
+                location.completeExceptionally(new ClusterUnavailableException("the session's node does not answer"));
+            }
+        } else if (!location.isDone()) {
+            timers.after(POLL_INTERVAL, () -> pollDirectory(known, deadlineNanos, location, denied));
+        }
+    }
+
+    /**
+     * Handles a session whose node was lost or fenced. That node suspends its local instance. The standby ends the
+     * session if it has no replica, and otherwise adopts it unless the client resumes soon.
+     */
+    @Override
+    public void suspended(Binding before, Binding after) {
+        if (before.node().equals(cluster.self()) && endpoints.get(before.session()) instanceof ClientSession session) {
+            session.suspend();
+            session.dropConnection(); // A stream error would make the client forget its resumption ID.
+            // A node that has recovered from fencing keeps the session as its own replica.
+            if (!after.node().equals(cluster.self()) || !(session.isResumable() || session.isArriving())) {
+                session.onLoop(session::closeAfterMigration);
+            }
+        }
+        if (!after.node().equals(cluster.self())) {
+            return;
+        }
+        if (hasState(after.session()) || before.node().equals(cluster.self())) {
+            inherit(after);
+        } else {
+            cluster.bus().whenDrained(before.node(), () -> inherit(after));
+        }
+    }
+
+    /** Called when this node starts serving, to handle the sessions that were assigned to it in the meantime. */
+    void onServing() {
+        hasServed = true;
+        cluster.directory().waiting().forEach(this::inherit);
+    }
+
+    /**
+     * Schedules the adoption of an orphaned session, or ends it if there is no state for it. This does nothing until
+     * the node is serving, because a starting node replays old log entries about sessions that have long since moved.
+     */
+    private void inherit(Binding known) {
+        if (!cluster.serving() || waiting(known) == null) {
+            return;
+        }
+        if (hasState(known.session())) {
+            scheduleAdoption(known);
+        } else {
+            sessions.unbind(jid(known), known.session());
+        }
+    }
+
+    /** Whether this node has a replica of the session, or the session itself from before it was fenced. */
+    private boolean hasState(String id) {
+        return replication.hasReplica(id)
+                || (endpoints.get(id) instanceof ClientSession session
+                        && (session.isResumable() || session.isArriving()));
+    }
+
+    /** Returns the session's current directory entry if it is still waiting for takeover by this node, or else null. */
+    private @Nullable Binding waiting(Binding known) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        return now != null
+                        && now.waiting()
+                        && now.session().equals(known.session())
+                        && now.node().equals(cluster.self())
+                ? now
+                : null;
+    }
+
+    private void scheduleAdoption(Binding known) {
+        timers.after(ADOPTION_DELAY, () -> {
+            Binding now = waiting(known);
+            if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
+                adopt(now, loop);
+            }
+        });
+    }
+
+    @Override
+    public void moved(Binding before, Binding after) {
+        if (!after.node().equals(cluster.self())) {
+            return;
+        }
+        if (!isIncoming(after.session()) && hasServed && cluster.bus().loop() instanceof EventLoop loop) {
+            // The move has committed after its timeout, possibly while this node is fenced. The client will retry.
+            migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
+        }
+        Migration now = incoming.get(after.session());
+        if (now != null) {
+            boolean isRecovered = endpoints.get(after.session()) != null;
+            sessions.register(now.session);
+            sessions.context().router().sessionArrived(after);
+            replication.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
+                if (failed != null) {
+                    now.replica.completeExceptionally(failed);
+                } else if (before.waiting() && !isRecovered) {
+                    now.replica.complete(replica);
+                } else {
+                    now.session
+                            .loop()
+                            .schedule(() -> now.replica.complete(replica), STRAGGLERS_MILLIS, TimeUnit.MILLISECONDS);
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,270 @@
+package org.trestle.xmpp.session;
+
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/**
+ * The presence of one session (RFC 6121 4): its last broadcast, the attributes published in the directory, and the
+ * recipients of its directed presence. Confined to the session's event loop.
+ */
+final class SessionPresence {
+    private static final long MAX_DIRECTED_BYTES = 512 * 1024;
+
+    /** An address and its entry in the set, apart from its text, which it holds in three forms. */
+    private static final int ADDRESS_BYTES = 200;
+
+    private static final int BYTES_PER_ADDRESS_CHAR = 3;
+
+    private static final StanzaError NO_MEMORY = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "the server has no memory to keep this presence; send a smaller one, or try again later");
+
+    private final ClientSession session;
+    private final Sessions sessions;
+    private final Set<Jid> directed = new LinkedHashSet<>(0);
+    private @Nullable Presence last;
+    // The serial number of the latest broadcast, and of the latest one that awaits a directory update (0 if none does).
+    private int lastBroadcastSerial;
+    private int pendingBroadcastSerial;
+    private byte[] published = Availability.connected();
+    private boolean carbons;
+
+    SessionPresence(ClientSession session, Sessions sessions) {
+        this.session = session;
+        this.sessions = sessions;
+    }
+
+    /** Handles directed presence (RFC 6121 4.6). */
+    void sendDirected(Presence sent, Jid to) {
+        if (sent.type() == Presence.Type.UNAVAILABLE) {
+            directed.remove(to);
+            session.replicateState();
+        } else if (!directed.contains(to)) {
+            if (directed.size() >= session.context().limits().maxDirected()
+                    || directedBytes() + footprint(to) > MAX_DIRECTED_BYTES) {
+                bounce(
+                        sent,
+                        StanzaError.of(
+                                StanzaError.Condition.RESOURCE_CONSTRAINT,
+                                "this session has reached its limit of directed presence (" + directed.size()
+                                        + " addresses)"));
+                return;
+            }
+            if (!admitsGrowth(footprint(to))) {
+                bounce(sent, NO_MEMORY);
+                return;
+            }
+            directed.add(to);
+            session.replicateState();
+        }
+        session.route(sent);
+    }
+
+    /**
+     * Handles broadcast presence (RFC 6121 4.2, 4.4, 4.5). The directory is updated first, so that any contact who
+     * learns that this resource is available can route stanzas to it.
+     */
+    void announce(Presence sent) {
+        Integer priority = priority(sent);
+        if (priority == null && sent.type() == Presence.Type.AVAILABLE) {
+            bounce(
+                    sent,
+                    StanzaError.of(StanzaError.Condition.BAD_REQUEST, "a priority is a whole number from -128 to 127"));
+            return;
+        }
+        if (sent.type() == Presence.Type.AVAILABLE
+                && !admitsGrowth(sent.footprint() - (last == null ? 0 : last.footprint()))) {
+            bounce(sent, NO_MEMORY);
+            return;
+        }
+        byte[] attributes = Availability.withCarbons(
+                priority == null || sent.type() == Presence.Type.UNAVAILABLE
+                        ? Availability.connected()
+                        : Availability.available(priority),
+                carbons);
+        if (pendingBroadcastSerial == 0 && Arrays.equals(attributes, published)) {
+            announced(sent);
+            return;
+        }
+        int number = ++lastBroadcastSerial;
+        pendingBroadcastSerial = number;
+        published = attributes;
+        session.deferAckUntil(publish(sent, attributes)
+                .whenComplete((done, failed) -> session.onLoop(() -> {
+                    // Presence is state, so only the latest of several pending broadcasts is sent.
+                    if (pendingBroadcastSerial == number) {
+                        pendingBroadcastSerial = 0;
+                        if (failed == null) {
+                            announced(sent);
+                        } else if (!session.willResend()) {
+                            published = Availability.connected();
+                            bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
+                        }
+                    }
+                })));
+    }
+
+    private CompletionStage<Void> publish(Presence sent, byte[] attributes) {
+        CompletionStage<Void> written = sessions.publish(session, attributes);
+        session.pending(sent, written);
+        return written;
+    }
+
+    /** Returns an estimate of the heap that the stored presence and the directed addresses hold, in bytes. */
+    long footprint() {
+        return (last == null ? 0 : last.footprint()) + directedBytes();
+    }
+
+    private long directedBytes() {
+        long bytes = 0;
+        for (Jid address : directed) {
+            bytes += footprint(address);
+        }
+        return bytes;
+    }
+
+    private static int footprint(Jid address) {
+        return ADDRESS_BYTES + BYTES_PER_ADDRESS_CHAR * address.toString().length();
+    }
+
+    private boolean admitsGrowth(long bytes) {
+        long now = footprint();
+        return session.admission().admitsState(now, now + bytes);
+    }
+
+    private void announced(Presence sent) {
+        if (session.isClosed() || session.willResend()) {
+            return;
+        }
+        FullJid jid = session.address();
+        boolean wasAvailable = last != null;
+        boolean available = sent.type() == Presence.Type.AVAILABLE;
+        last = available ? sent : null;
+        session.replicateState();
+        if (!available && !wasAvailable && directed.isEmpty()) {
+            return;
+        }
+        for (Binding binding : sessions.available(jid)) {
+            FullJid resource = binding.resource().equals(jid.resource())
+                    ? jid
+                    : jid.bareJid().withResource(binding.resource());
+            session.context().router().route(sent.withTo(resource), session);
+            if (available && !wasAvailable && !resource.equals(jid)) {
+                session.context().router().route(Presence.of(Presence.Type.PROBE, jid, resource), null);
+            }
+        }
+        if (available || wasAvailable) {
+            session.context().rules().broadcast(session, sent, !wasAvailable);
+        }
+        if (available) {
+            session.sendMessageOfTheDay();
+        } else {
+            session.deliver(sent.withTo(jid), null);
+            directed.removeIf(to -> wasAvailable && to.resource() == null && isSubscriber(to));
+            directed.forEach(to -> session.context().router().route(sent.withTo(to), session));
+            directed.clear();
+        }
+    }
+
+    /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
+    CompletionStage<Void> carbons(boolean wanted) {
+        carbons = wanted;
+        byte[] attributes = Availability.withCarbons(published, wanted);
+        if (Arrays.equals(attributes, published)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        published = attributes;
+        return sessions.publish(session, attributes);
+    }
+
+    /** Restores the presence of a migrated session from its replicated state and its directory entry. */
+    void restore(SessionState state, Binding binding) {
+        last = state.presence();
+        directed.addAll(state.directed());
+        published = binding.attributes();
+        carbons = Availability.wantsCarbons(binding);
+    }
+
+    Set<Jid> directed() {
+        return directed;
+    }
+
+    /** Returns whether the session has sent directed available presence to this address. */
+    boolean hasDirectedPresenceTo(Jid to) {
+        return directed.contains(to);
+    }
+
+    /** Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence. */
+    Set<Jid> removeDirected(Predicate<Jid> filter) {
+        Set<Jid> forgotten = new LinkedHashSet<>(directed);
+        forgotten.removeIf(filter.negate());
+        directed.removeAll(forgotten);
+        return forgotten;
+    }
+
+    /**
+     * Returns the priority of a presence (RFC 6121 4.7.2.3): 0 if it has none, or null if it is not an integer from
+     * -128 to 127.
+     */
+    static @Nullable Integer priority(Presence presence) {
+        Element priority = presence.child("priority", Namespaces.CLIENT);
+        if (priority == null) {
+            return 0;
+        }
+        try {
+            int number = Integer.parseInt(priority.text().strip());
+            return number < Availability.MIN_PRIORITY || number > Availability.MAX_PRIORITY ? null : number;
+        } catch (NumberFormatException notANumber) {
+            return null;
+        }
+    }
+
+    private void bounce(Presence sent, StanzaError error) {
+        Stanza reply = error.error(sent);
+        if (reply != null) {
+            session.deliver(reply.withTo(session.address()), null);
+        }
+    }
+
+    private boolean isSubscriber(Jid watcher) {
+        return session.context().rules().isSubscriber(session.address().bareJid(), watcher);
+    }
+
+    /**
+     * Answers probes from the account's own resources, its subscribers and recipients of directed presence (RFC 6121
+     * 4.3.2).
+     */
+    void probed(Presence probe) {
+        Presence current = last;
+        Jid from = probe.from();
+        if (from != null && current != null && mayProbe(from)) {
+            session.context().router().route(current.withTo(from), session);
+        }
+    }
+
+    /** Returns the last broadcast presence, or null if the session is not available. */
+    @Nullable
+    Presence last() {
+        return last;
+    }
+
+    private boolean mayProbe(Jid from) {
+        return from.bare().equals(session.address().bareJid())
+                || directed.contains(from)
+                || directed.contains(from.bare())
+                || isSubscriber(from);
+    }
+}

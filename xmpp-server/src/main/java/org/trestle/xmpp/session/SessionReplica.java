@@ -1,0 +1,372 @@
+package org.trestle.xmpp.session;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/**
+ * The state from which another node can continue a session. The standby holds one replica per session and applies each
+ * change as a replication record. This class is not thread-safe: code that shares an instance synchronizes on it.
+ */
+public final class SessionReplica {
+    private static final int STATE = 2;
+    private static final int SENT = 3;
+    private static final int COUNTS = 4;
+    private static final int PRESENT = 5;
+    private static final int ABSENT = 6;
+
+    // The heap of the objects around the bytes of a replica, of a queued stanza, and of a presence record.
+    private static final int REPLICA_OVERHEAD_BYTES = 640;
+    private static final int STANZA_OVERHEAD_BYTES = 32;
+    private static final int PRESENT_OVERHEAD_BYTES = 152;
+
+    /**
+     * A sender whose available presence the client has received. {@code session} is empty if the sender is not a client
+     * session.
+     */
+    public record PresenceSender(String jid, String session) {}
+
+    /** A stanza that every node derives from the replicated log and delivers to its own sessions. */
+    private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, int sharedBytes) {
+        boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
+            return logIndex > otherLogIndex || (logIndex == otherLogIndex && indexInEntry > otherIndexInEntry);
+        }
+    }
+
+    private final String address;
+    private byte[] state;
+    private int handled;
+    private int acknowledged;
+    private final Deque<byte[]> unacknowledged = new ArrayDeque<>(2);
+    /** The size of the stanzas that are queued for the client. */
+    private long bytes;
+
+    /** The part of {@link #bytes} that another replica is charged for. */
+    private long sharedBytes;
+
+    private long presentBytes;
+    private DuplicateFilter duplicateFilter;
+    private final Set<PresenceSender> present = new LinkedHashSet<>(0);
+    private final Deque<LogStanza> fromLog = new ArrayDeque<>(1);
+    private long logIndex;
+    private int indexInEntry;
+    private boolean followsLog = true;
+    private int committed;
+
+    SessionReplica(
+            String address,
+            SessionState state,
+            int handled,
+            int acknowledged,
+            DuplicateFilter duplicateFilter,
+            long logIndex,
+            int indexInEntry) {
+        this(address, state.encode(), handled, acknowledged, duplicateFilter, logIndex, indexInEntry);
+    }
+
+    private SessionReplica(
+            String address,
+            byte[] state,
+            int handled,
+            int acknowledged,
+            DuplicateFilter duplicateFilter,
+            long logIndex,
+            int indexInEntry) {
+        this.address = address;
+        this.state = state;
+        this.handled = handled;
+        this.acknowledged = acknowledged;
+        this.duplicateFilter = duplicateFilter;
+        this.logIndex = logIndex;
+        this.indexInEntry = indexInEntry;
+    }
+
+    /** Returns the full JID of the session. */
+    public String address() {
+        return address;
+    }
+
+    /** Returns an estimate of the heap that this replica holds, in bytes. */
+    public long footprint() {
+        return REPLICA_OVERHEAD_BYTES
+                + address.length()
+                + state.length
+                + (bytes - sharedBytes)
+                + (long) unacknowledged.size() * STANZA_OVERHEAD_BYTES
+                + duplicateFilter.footprint()
+                + presentBytes;
+    }
+
+    private void present(boolean available, PresenceSender sender) {
+        if (available ? present.add(sender) : present.remove(sender)) {
+            int size = PRESENT_OVERHEAD_BYTES + sender.jid.length() + sender.session.length();
+            presentBytes += available ? size : -size;
+        }
+    }
+
+    // Replication records, which the session's node writes and the standby applies.
+
+    static void writeState(ByteBuf out, SessionState state) {
+        out.writeByte(STATE);
+        bytes(out, state.encode());
+    }
+
+    /**
+     * Writes the record of an outbound stanza. {@code sender} and {@code number} identify it for {@link DuplicateFilter};
+     * {@code logIndex} and {@code indexInEntry} are its position in the log, or 0 if it does not come from the log.
+     */
+    static void writeSent(
+            ByteBuf out, String sender, int number, long logIndex, int indexInEntry, UnacknowledgedQueue.Sent sent) {
+        out.writeByte(SENT);
+        StanzaCodec.text(out, sender);
+        out.writeInt(number);
+        StanzaCodec.number(out, logIndex);
+        StanzaCodec.number(out, indexInEntry);
+        int length = out.writerIndex();
+        out.writeInt(0);
+        write(out, sent);
+        out.setInt(length, out.writerIndex() - length - Integer.BYTES);
+    }
+
+    static void writeCounts(ByteBuf out, int handled, int acknowledged) {
+        out.writeByte(COUNTS).writeInt(handled).writeInt(acknowledged);
+    }
+
+    static void writePresence(ByteBuf out, boolean available, PresenceSender sender) {
+        out.writeByte(available ? PRESENT : ABSENT);
+        StanzaCodec.text(out, sender.jid);
+        StanzaCodec.text(out, sender.session);
+    }
+
+    /** Applies the next replication record in the buffer. */
+    public void applyRecord(ByteBuf in) {
+        int kind = in.readByte();
+        switch (kind) {
+            case STATE -> state = bytes(in);
+            case SENT -> {
+                String sender = StanzaCodec.text(in);
+                int number = in.readInt();
+                if (!sender.isEmpty()) {
+                    duplicateFilter.isNew(sender, number);
+                }
+                output(StanzaCodec.number(in), (int) StanzaCodec.number(in));
+                byte[] sent = new byte[in.readInt()];
+                in.readBytes(sent);
+                unacknowledged.add(sent);
+                bytes += sent.length;
+            }
+            case COUNTS -> {
+                handled = in.readInt();
+                acknowledge(in.readInt());
+            }
+            case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+            case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+            default -> throw new IllegalArgumentException("unknown replication record type " + kind);
+        }
+    }
+
+    private void acknowledge(int count) {
+        for (int fresh = count - acknowledged; fresh > 0 && !unacknowledged.isEmpty(); fresh--) {
+            bytes -= unacknowledged.remove().length;
+        }
+        acknowledged = count;
+    }
+
+    // Stanzas from the replicated log.
+
+    private void output(long newLogIndex, int newIndexInEntry) {
+        if (newLogIndex != 0) {
+            logIndex = newLogIndex;
+            indexInEntry = newIndexInEntry;
+            while (!fromLog.isEmpty() && !fromLog.element().isAfter(logIndex, indexInEntry)) {
+                LogStanza sent = fromLog.remove();
+                bytes -= sent.stanza.footprint();
+                sharedBytes -= sent.sharedBytes;
+            }
+        }
+    }
+
+    /**
+     * Queues a stanza that the log has produced for the session. It is removed when the session's node reports having
+     * sent it, so whatever remains after that node fails was never sent.
+     *
+     * @param shared whether another replica holds the same payload and is charged for it
+     * @return false if the stanzas queued for the client exceed the limits
+     */
+    public boolean appendFromLog(
+            Stanza stanza, long newLogIndex, int newIndexInEntry, boolean shared, StreamManagementLimits limits) {
+        LogStanza output = new LogStanza(newLogIndex, newIndexInEntry, stanza, shared ? stanza.payload().length : 0);
+        if (followsLog && output.isAfter(logIndex, indexInEntry)) {
+            fromLog.add(output);
+            bytes += stanza.footprint();
+            sharedBytes += output.sharedBytes;
+        }
+        return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
+    }
+
+    /** Stops queuing stanzas from the log, because the session's new node delivers them itself. */
+    public void stopFollowingLog() {
+        followsLog = false;
+    }
+
+    // Full snapshots.
+
+    public void write(ByteBuf out) {
+        StanzaCodec.text(out, address);
+        bytes(out, state);
+        out.writeInt(handled).writeInt(acknowledged);
+        StanzaCodec.number(out, unacknowledged.size() + fromLog.size());
+        unacknowledged.forEach(each -> bytes(out, each));
+        for (LogStanza each : fromLog) {
+            ByteBuf sent = Unpooled.buffer(256);
+            write(sent, UnacknowledgedQueue.Sent.fromLog(each.stanza));
+            bytes(out, ByteBufUtil.getBytes(sent));
+        }
+        duplicateFilter.write(out);
+        StanzaCodec.number(out, present.size());
+        for (PresenceSender each : present) {
+            StanzaCodec.text(out, each.jid);
+            StanzaCodec.text(out, each.session);
+        }
+        StanzaCodec.number(out, fromLog.isEmpty() ? logIndex : fromLog.getLast().logIndex);
+        StanzaCodec.number(out, fromLog.isEmpty() ? indexInEntry : fromLog.getLast().indexInEntry);
+    }
+
+    /** Notes the sequence number of a room message of the client that is in the log; 0 stands for none. */
+    public void committed(int number) {
+        if (number != 0 && (committed == 0 || number - committed > 0)) {
+            committed = number;
+        }
+    }
+
+    int committed() {
+        return committed;
+    }
+
+    /** Encodes the replica for the node that takes the session over. Earlier releases ignore the trailing sequence number. */
+    public void writeForHandover(ByteBuf out) {
+        write(out);
+        out.writeInt(committed);
+    }
+
+    public static SessionReplica readHandover(ByteBuf in) {
+        SessionReplica copy = read(in);
+        copy.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
+        return copy;
+    }
+
+    public static SessionReplica read(ByteBuf in) {
+        String address = StanzaCodec.text(in);
+        SessionReplica copy =
+                new SessionReplica(address, bytes(in), in.readInt(), in.readInt(), new DuplicateFilter(), 0, 0);
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            byte[] sent = bytes(in);
+            copy.unacknowledged.add(sent);
+            copy.bytes += sent.length;
+        }
+        copy.duplicateFilter = DuplicateFilter.read(in);
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            copy.present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+        }
+        copy.logIndex = StanzaCodec.number(in);
+        copy.indexInEntry = (int) StanzaCodec.number(in);
+        return copy;
+    }
+
+    private static void write(ByteBuf out, UnacknowledgedQueue.Sent sent) {
+        out.writeBoolean(sent.copy());
+        StanzaCodec.number(out, Math.max(0, sent.at().toEpochMilli()));
+        StanzaCodec.number(out, sent.position());
+        StanzaCodec.write(out, sent.stanza());
+    }
+
+    private static UnacknowledgedQueue.Sent sent(byte[] bytes) {
+        ByteBuf in = Unpooled.wrappedBuffer(bytes);
+        boolean copy = in.readBoolean();
+        Instant at = Instant.ofEpochMilli(StanzaCodec.number(in));
+        long position = StanzaCodec.number(in);
+        return new UnacknowledgedQueue.Sent(StanzaCodec.read(in), copy, at, position);
+    }
+
+    private static void bytes(ByteBuf out, byte[] bytes) {
+        StanzaCodec.number(out, bytes.length);
+        out.writeBytes(bytes);
+    }
+
+    private static byte[] bytes(ByteBuf in) {
+        long length = StanzaCodec.number(in);
+        if (length > in.readableBytes()) {
+            throw new IllegalArgumentException("truncated session replica");
+        }
+        byte[] bytes = new byte[(int) length];
+        in.readBytes(bytes);
+        return bytes;
+    }
+
+    /** Returns a throwaway replica that consumes the records of an unknown session. */
+    public static SessionReplica unknown() {
+        return new SessionReplica("", new byte[0], 0, 0, new DuplicateFilter(), 0, 0);
+    }
+
+    /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
+    public void rerouteUnacknowledged(StanzaRouter router, String session) {
+        for (UnacknowledgedQueue.Sent sent : unacknowledged()) {
+            router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
+        }
+    }
+
+    // Accessors for building a snapshot and restoring a session from it.
+
+    SessionState state() {
+        return SessionState.decode(state);
+    }
+
+    int handled() {
+        return handled;
+    }
+
+    int acknowledged() {
+        return acknowledged;
+    }
+
+    List<UnacknowledgedQueue.Sent> unacknowledged() {
+        List<UnacknowledgedQueue.Sent> all = new ArrayList<>(unacknowledged.size());
+        unacknowledged.forEach(each -> all.add(sent(each)));
+        return all;
+    }
+
+    void add(UnacknowledgedQueue.Sent sent) {
+        ByteBuf out = Unpooled.buffer(256);
+        write(out, sent);
+        unacknowledged.add(ByteBufUtil.getBytes(out));
+    }
+
+    void add(Set<PresenceSender> known) {
+        present.addAll(known);
+    }
+
+    DuplicateFilter duplicateFilter() {
+        return duplicateFilter;
+    }
+
+    Set<PresenceSender> present() {
+        return Set.copyOf(present);
+    }
+
+    long logIndex() {
+        return logIndex;
+    }
+
+    int indexInEntry() {
+        return indexInEntry;
+    }
+}

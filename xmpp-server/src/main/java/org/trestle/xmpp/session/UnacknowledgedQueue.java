@@ -1,0 +1,114 @@
+package org.trestle.xmpp.session;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. It holds only values and is
+ * changed only here, so that a replica can mirror it. Counts are unsigned 32-bit integers that wrap around.
+ */
+final class UnacknowledgedQueue {
+
+    /**
+     * A stanza that the client may or may not have received.
+     *
+     * @param copy whether other recipients also got it
+     * @param at when it was first sent
+     * @param position the directory's log index on this node at that time
+     */
+    record Sent(Stanza stanza, boolean copy, Instant at, long position) {
+        /** Wraps a stanza from the log that the session's node did not report as sent before it failed. */
+        static Sent fromLog(Stanza stanza) {
+            return new Sent(stanza, true, Instant.EPOCH, 0);
+        }
+
+        private boolean isFromLog() {
+            return position == 0 && at.equals(Instant.EPOCH);
+        }
+    }
+
+    private final Queue<Sent> queue = new ArrayDeque<>(4);
+    private final EndpointMemory memory;
+    private long bytes;
+    private int acknowledged;
+
+    UnacknowledgedQueue(EndpointMemory memory) {
+        this.memory = memory;
+    }
+
+    void add(Sent sent) {
+        queue.add(sent);
+        bytes += sent.stanza().footprint();
+        memory.retain(sent.stanza());
+    }
+
+    /** Removes the stanzas up to the client's count. Returns false and changes nothing if the count is out of range. */
+    boolean acknowledge(int count) {
+        // Counts wrap around, so they are compared by subtraction.
+        int newlyAcknowledged = count - acknowledged;
+        if (newlyAcknowledged < 0 || newlyAcknowledged > queue.size()) {
+            return false;
+        }
+        acknowledged = count;
+        for (int i = 0; i < newlyAcknowledged; i++) {
+            Stanza stanza = queue.remove().stanza();
+            bytes -= stanza.footprint();
+            memory.release(stanza);
+        }
+        return true;
+    }
+
+    /** Returns the number of stanzas sent so far. */
+    int sent() {
+        return acknowledged + queue.size();
+    }
+
+    int size() {
+        return queue.size();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    List<Sent> all() {
+        return List.copyOf(queue);
+    }
+
+    int acknowledged() {
+        return acknowledged;
+    }
+
+    /**
+     * Restores the queue of a migrated session.
+     *
+     * @param count the acknowledged count in the replica
+     * @param clientCount the count that the client reports, or null if it is not connected. It may exceed what the replica
+     *     knows, if the failed node sent stanzas that it could no longer replicate. It never covers the stanzas that
+     *     only the standby read from the log.
+     * @param now the send time to record for those stanzas from the log
+     */
+    void restore(int count, List<Sent> sent, @Nullable Integer clientCount, Instant now) {
+        acknowledged = count;
+        sent.stream().filter(each -> !each.isFromLog()).forEach(this::add);
+        if (clientCount != null && !acknowledge(clientCount) && clientCount - acknowledged > queue.size()) {
+            drain();
+            acknowledged = clientCount;
+        }
+        sent.stream().filter(Sent::isFromLog).forEach(each -> add(new Sent(each.stanza, each.copy, now, 0)));
+    }
+
+    /** Removes and returns all stanzas. */
+    List<Sent> drain() {
+        List<Sent> all = all();
+        acknowledged = sent();
+        all.forEach(sent -> memory.release(sent.stanza()));
+        queue.clear();
+        bytes = 0;
+        return all;
+    }
+}

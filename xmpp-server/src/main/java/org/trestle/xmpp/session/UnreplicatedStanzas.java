@@ -1,0 +1,42 @@
+package org.trestle.xmpp.session;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Holds back the outbound stanzas of one stream until the standby has acknowledged them. A client reports only how many
+ * stanzas it has received. If it had one that the replica lacks, that stanza could not be identified after a failover
+ * and would be delivered twice. Confined to the session's event loop.
+ */
+final class UnreplicatedStanzas implements Runnable {
+    private final Deque<Stanza> stanzas = new ArrayDeque<>(1);
+    private final Consumer<Stanza> stream;
+
+    UnreplicatedStanzas(Consumer<Stanza> stream) {
+        this.stream = stream;
+    }
+
+    void add(Stanza stanza) {
+        stanzas.add(stanza);
+    }
+
+    int size() {
+        return stanzas.size();
+    }
+
+    /** Sends the oldest stanza, which the standby has now acknowledged. */
+    @Override
+    public void run() {
+        Stanza oldest = stanzas.poll();
+        if (oldest != null) {
+            stream.accept(oldest);
+        }
+    }
+
+    /** Discards the stanzas because the stream has closed. */
+    void clear() {
+        stanzas.clear();
+    }
+}

@@ -1,0 +1,11 @@
+package org.trestle.xmpp.stream;
+
+/** The result of a component's handshake. */
+public sealed interface ComponentHandshakeResult {
+
+    /** The component is authenticated, and {@code listener} receives its stanzas from now on. */
+    record Accepted(StreamListener listener) implements ComponentHandshakeResult {}
+
+    /** The stream is closed with this error, usually {@code not-authorized}. */
+    record Refused(StreamError error) implements ComponentHandshakeResult {}
+}

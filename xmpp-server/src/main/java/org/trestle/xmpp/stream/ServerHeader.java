@@ -1,0 +1,27 @@
+package org.trestle.xmpp.stream;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.xml.Namespaces;
+
+/**
+ * The attributes of the server's stream header (RFC 6120 4.7).
+ *
+ * @param content the namespace of the stanzas
+ * @param versioned whether the header has a version, and is therefore followed by features
+ */
+record ServerHeader(
+        String content,
+        String id,
+        @Nullable String from,
+        @Nullable String to,
+        boolean versioned) {
+
+    static ServerHeader toClient(String id, @Nullable String from, @Nullable String to) {
+        return new ServerHeader(Namespaces.CLIENT, id, from, to, true);
+    }
+
+    /** Creates the header for a component, which chooses the namespace (XEP-0114 3). */
+    static ServerHeader toComponent(String id, @Nullable String from, String content) {
+        return new ServerHeader(content, id, from, null, false);
+    }
+}

@@ -1,0 +1,541 @@
+package org.trestle.xmpp.stream;
+
+import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaParseResult;
+import org.trestle.xmpp.stanza.StanzaReader;
+import org.trestle.xmpp.stream.StreamCounters.Event;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.Token;
+
+/**
+ * The transport-independent part of a stream: its timeouts, its stanzas in both directions, and its closing (RFC 6120
+ * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Internal errors are caught here at the latest, so that they
+ * close only one stream.
+ */
+final class StreamCore implements XmppStream {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamCore.class);
+
+    private enum Phase {
+        NEGOTIATING,
+        /** The peer has been notified of its successful binding or handshake, and stanzas flow in both directions. */
+        OPEN,
+        /**
+         * The server has closed its stream, but still delivers the peer's in-flight stanzas until the peer closes too.
+         */
+        PARTING,
+        /** The server has closed its stream and waits for the peer to do the same. */
+        CLOSING,
+        CLOSED
+    }
+
+    private final StreamTransport transport;
+    private final StreamLimits limits;
+    private final StreamCounters counters;
+    private final StreamLoop tasks;
+    private final Protocol protocol;
+    private final EarlyStanzas early;
+
+    private Phase phase = Phase.NEGOTIATING;
+    private @Nullable StreamListener listener;
+    private @Nullable BufferListener buffers;
+    private String id = StreamXml.newId();
+    private @Nullable Instant validUntil;
+    private boolean byToken;
+    private boolean headerSent;
+    private boolean abandoned;
+    private volatile boolean endedByPeer;
+
+    StreamCore(
+            StreamTransport transport,
+            StreamLimits limits,
+            StreamCounters counters,
+            Function<StreamCore, Protocol> protocol) {
+        this.transport = transport;
+        this.limits = limits;
+        this.counters = counters;
+        this.tasks = new StreamLoop(transport, this::failed);
+        this.early = new EarlyStanzas(limits.maxWaiting());
+        this.protocol = protocol.apply(this);
+    }
+
+    // Events from the transport.
+
+    /** Starts the authentication timeout for a new connection. */
+    void connected() {
+        tasks.deadline(limits.authentication(), this::timedOut);
+    }
+
+    /** Handles a token from the peer. */
+    void receive(Token token) {
+        if (phase == Phase.CLOSED) {
+            return; // The stream was dropped while more input was buffered.
+        }
+        if (phase == Phase.CLOSING || phase == Phase.PARTING) {
+            receiveAfterClose(token);
+        } else if (token instanceof Token.Child child) {
+            if (isError(child)) {
+                handlePeerError(child);
+            } else {
+                protocol.child(child);
+            }
+        } else if (token instanceof Token.Header header) {
+            protocol.header(header.tag());
+        } else if (token instanceof Token.Violation violation) {
+            close(StreamError.of(Condition.valueOf(violation.rule().name()), violation.text()));
+        } else {
+            endedByPeer = true;
+            end(null);
+            transport.close();
+        }
+    }
+
+    /** Handles a token that arrives after the server has closed its stream. */
+    private void receiveAfterClose(Token token) {
+        if (token instanceof Token.Close) {
+            endedByPeer = phase == Phase.PARTING; // The peer has read everything before the server's closing tag.
+            transport.close();
+        } else if (phase == Phase.PARTING && token instanceof Token.Child child && !isError(child)) {
+            protocol.child(child);
+        }
+    }
+
+    private static boolean isError(Token.Child child) {
+        return child.tag().is("error", Namespaces.STREAM);
+    }
+
+    /** Notifies the listener that the output buffer has drained. */
+    void writableAgain() {
+        StreamListener current = listener;
+        if (!hasEnded() && current != null) {
+            current.writable();
+        }
+    }
+
+    /** Handles the end of the connection. */
+    void disconnected() {
+        tasks.cancelDeadline();
+        boolean broken = !hasEnded();
+        boolean parted = phase == Phase.PARTING;
+        phase = Phase.CLOSED;
+        if (broken || parted) {
+            notifyEnded(broken);
+        }
+    }
+
+    /** Queues a task behind those that already wait on the event loop. */
+    void later(Runnable task) {
+        tasks.later(task);
+    }
+
+    /** Logs an internal error and closes the stream. */
+    void failed(Throwable cause) {
+        counters.count(Event.INTERNAL_ERROR);
+        LOG.error("closing a stream: internal error: peer={}", peer(), cause);
+        close(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
+    }
+
+    // Operations for the protocol.
+
+    boolean isOpen() {
+        return phase == Phase.OPEN;
+    }
+
+    boolean hasEnded() {
+        return phase == Phase.PARTING || phase == Phase.CLOSING || phase == Phase.CLOSED;
+    }
+
+    TransportSecurity security() {
+        return transport.security();
+    }
+
+    /** Includes the token only if the client has authenticated with it. */
+    @Override
+    public WebQuery query() {
+        WebQuery parameters = transport.security() instanceof WebClient client ? client.query() : WebQuery.NONE;
+        return byToken ? parameters : parameters.withoutToken();
+    }
+
+    void count(Event event) {
+        counters.count(event);
+    }
+
+    /**
+     * Sends the server's stream header and features.
+     *
+     * @param features null if this kind of stream has no features
+     */
+    void sendHeader(ServerHeader header, @Nullable List<Element> features) {
+        headerSent = true;
+        transport.open(header, features);
+    }
+
+    /** Sends an element that declares its own namespace. */
+    void sendXml(String xml) {
+        if (!hasEnded()) {
+            transport.sendXml(xml);
+        }
+    }
+
+    /** Sends a reply from the stream layer, even before the stream is open. Does nothing for null. */
+    void answer(@Nullable Stanza stanza) {
+        if (stanza != null) {
+            write(stanza);
+        }
+    }
+
+    /** Restarts the stream, so that the peer must send a new header. */
+    void restart() {
+        transport.restart();
+        id = StreamXml.newId();
+        headerSent = false;
+    }
+
+    void authenticated(@Nullable Instant until) {
+        authenticated(until, false);
+    }
+
+    /**
+     * Records that the peer has authenticated. The timeout keeps running until the stream is open.
+     *
+     * @param until see {@link #validUntil}
+     */
+    void authenticated(@Nullable Instant until, boolean token) {
+        validUntil = until;
+        byToken = token;
+        counters.count(Event.AUTHENTICATED);
+        transport.authenticated();
+    }
+
+    void largestStanza(int bytes) {
+        transport.raiseStanzaLimit(bytes);
+    }
+
+    /**
+     * Suspends input until the stage completes, passes its result to {@code then} on the event loop, and resumes input.
+     */
+    <T> void await(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> then) {
+        transport.suspendInput();
+        protocol.awaits(stage);
+        stage.whenComplete((value, error) -> tasks.run(() -> {
+            then.accept(value, error);
+            transport.resumeInput();
+        }));
+    }
+
+    /**
+     * Attaches the session or component and opens the stream for stanzas.
+     *
+     * @param answer sends the success response, which the queued stanzas then follow
+     * @return false if the stream has already ended, in which case the listener is notified
+     */
+    boolean open(StreamListener sessionListener, Runnable answer) {
+        if (hasEnded()) {
+            if (!abandoned) {
+                sessionListener.broken();
+            }
+            return false;
+        }
+        listener = sessionListener;
+        transport.priority(sessionListener.priority());
+        phase = Phase.OPEN;
+        tasks.cancelDeadline();
+        answer.run();
+        boolean slowed = !early.isBelowBackpressure();
+        for (Stanza stanza = early.next(); stanza != null; stanza = early.next()) {
+            write(stanza);
+        }
+        if (slowed && writable()) {
+            sessionListener.writable();
+        }
+        return true;
+    }
+
+    /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
+    @Nullable
+    Stanza read(StanzaReader reader, Token.Child child) {
+        StanzaParseResult reading = reader.read(child);
+        if (reading instanceof StanzaParseResult.Valid valid) {
+            counters.count(Event.STANZA_RECEIVED);
+            return valid.stanza();
+        }
+        if (reading instanceof StanzaParseResult.Refused refused) {
+            counters.count(Event.STANZA_REFUSED);
+            StreamListener current = listener;
+            if (current != null) {
+                current.answered(refused.reply());
+            } else {
+                answer(refused.reply());
+            }
+        } else if (reading instanceof StanzaParseResult.BadSender) {
+            close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a valid JID"));
+        } else {
+            close(StreamError.of(Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza"));
+        }
+        return null;
+    }
+
+    /** Returns the attached listener, or null before the stream is open and after it has ended. */
+    @Nullable
+    StreamListener listener() {
+        return listener;
+    }
+
+    // Operations for the session or component.
+
+    @Override
+    public String id() {
+        return id;
+    }
+
+    @Override
+    public EventLoop loop() {
+        return transport.loop();
+    }
+
+    @Override
+    public InetSocketAddress peer() {
+        return transport.peer();
+    }
+
+    @Override
+    public int port() {
+        return transport.port();
+    }
+
+    @Override
+    public boolean secured() {
+        return transport.security().isSecured();
+    }
+
+    @Override
+    public @Nullable Instant validUntil() {
+        return validUntil;
+    }
+
+    @Override
+    public boolean endedByPeer() {
+        return endedByPeer;
+    }
+
+    @Override
+    public boolean send(Stanza stanza) {
+        if (phase != Phase.NEGOTIATING) {
+            return write(stanza);
+        }
+        if (!early.add(stanza)) {
+            early.clear();
+            close(StreamError.of(Condition.RESOURCE_CONSTRAINT, "too many stanzas are queued for this stream"));
+            return false;
+        }
+        return true;
+    }
+
+    @Override
+    public void watch(WriteListener watch) {
+        transport.watch(watch);
+    }
+
+    @Override
+    public void watchBuffers(BufferListener watch) {
+        if (phase != Phase.CLOSED) {
+            buffers = watch;
+            early.watch(watch);
+            transport.watchBuffers(watch);
+        }
+    }
+
+    /** A stream that has ended normally waits for its peer to read. Under memory pressure it does not. */
+    private void discardUnderMemoryPressure() {
+        if (buffers != null && buffers.mustDiscard()) {
+            transport.discard();
+        }
+    }
+
+    private boolean write(Stanza stanza) {
+        if (hasEnded()) {
+            return false;
+        }
+        counters.count(Event.STANZA_SENT);
+        transport.send(stanza);
+        return true;
+    }
+
+    /**
+     * Applies backpressure while stanzas are queued during negotiation, which can last as long as detecting a node
+     * failure.
+     */
+    @Override
+    public boolean writable() {
+        return phase == Phase.OPEN ? transport.writable() : phase == Phase.NEGOTIATING && early.isBelowBackpressure();
+    }
+
+    @Override
+    public void reading(boolean on) {
+        transport.reading(on);
+    }
+
+    @Override
+    public boolean receivedSinceLastCheck() {
+        return transport.receivedSinceLastCheck();
+    }
+
+    @Override
+    public void keepAlive() {
+        if (!hasEnded()) {
+            transport.keepAlive();
+        }
+    }
+
+    @Override
+    public void flush() {
+        if (phase == Phase.OPEN) {
+            transport.flush();
+        }
+    }
+
+    @Override
+    public void requestAcknowledgement() {
+        sendXml(StreamManagementFeature.REQUEST);
+    }
+
+    @Override
+    public CompletionStage<Void> moveTo(EventLoop target) {
+        if (loop() == target) {
+            return CompletableFuture.completedFuture(null);
+        }
+        tasks.cancelDeadline();
+        return transport.moveTo(target).thenRun(() -> {
+            if (!hasEnded()) {
+                connected();
+            }
+        });
+    }
+
+    @Override
+    public void close(@Nullable StreamError error) {
+        if (hasEnded()) {
+            return;
+        }
+        if (error != null) {
+            counters.count(Event.STREAM_ERROR);
+            LOG.debug("stream error sent: peer={} error={}", peer(), error);
+        }
+        end(error);
+    }
+
+    /** Ends the stream because this node is fenced or stopping. See {@link Protocol#mayResume}. */
+    void shutDown(StreamError error) {
+        if (!hasEnded() && protocol.mayResume()) {
+            transport.abort();
+        } else {
+            close(error);
+        }
+    }
+
+    @Override
+    public void closeAfterInFlight(StreamError error) {
+        if (phase != Phase.OPEN) {
+            close(error);
+            return;
+        }
+        sendFinalAcknowledgement();
+        phase = Phase.PARTING;
+        tasks.deadline(limits.closing(), transport::abort);
+        transport.end(error);
+    }
+
+    /**
+     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4).
+     */
+    private void sendFinalAcknowledgement() {
+        StreamListener current = listener;
+        StreamManagement management = current == null ? null : current.management();
+        if (phase == Phase.OPEN && management != null && management.isEnabled()) {
+            management.ending();
+            if (!endedByPeer) {
+                sendXml(StreamManagementFeature.acknowledgement(management.handled()));
+            }
+        }
+    }
+
+    @Override
+    public void abandon(StreamError error) {
+        abandoned = true;
+        listener = null;
+        close(error);
+    }
+
+    @Override
+    public void drop() {
+        abandoned = true;
+        listener = null;
+        if (!hasEnded()) {
+            phase = Phase.CLOSED;
+            tasks.cancelDeadline();
+            early.clear();
+            protocol.streamEnded();
+        }
+        transport.abort();
+        discardUnderMemoryPressure();
+    }
+
+    // Closing.
+
+    private void end(@Nullable StreamError error) {
+        sendFinalAcknowledgement();
+        phase = Phase.CLOSING;
+        tasks.deadline(limits.closing(), transport::abort);
+        tasks.later(() -> notifyEnded(false));
+        if (!headerSent) {
+            sendHeader(protocol.serverHeader(), null);
+        }
+        early.clear();
+        transport.end(error);
+        discardUnderMemoryPressure();
+    }
+
+    /**
+     * A stream error from the peer ends the stream in both directions, and is not answered with another error (RFC 6120
+     * 4.9.1.1).
+     */
+    private void handlePeerError(Token.Child child) {
+        LOG.debug("stream error received: peer={} error={}", peer(), child.element());
+        close(null);
+    }
+
+    private void timedOut() {
+        counters.count(Event.TIMED_OUT);
+        close(StreamError.of(
+                Condition.CONNECTION_TIMEOUT,
+                "not authenticated within " + limits.authentication().toSeconds() + " seconds"));
+    }
+
+    /** @param broken whether the connection was lost before either side closed the stream */
+    private void notifyEnded(boolean broken) {
+        early.clear();
+        protocol.streamEnded();
+        StreamListener current = listener;
+        listener = null;
+        if (current == null) {
+            return;
+        }
+        if (broken) {
+            current.broken();
+        } else {
+            current.closed();
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package org.trestle.xmpp.stream;
+
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.net.Admission;
+import org.trestle.net.EventCounters;
+import org.trestle.net.admission.HandshakeGate;
+
+/** Admits, tracks and counts the streams of one endpoint, such as a port. Thread-safe. */
+public final class StreamEndpoint {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamEndpoint.class);
+
+    private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
+    private final StreamCounters counters = new StreamCounters();
+    private final Set<StreamCore> open = ConcurrentHashMap.newKeySet();
+    private final Admission admission;
+
+    StreamEndpoint(StreamLimits limits, HandshakeGate gate) {
+        this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
+    }
+
+    /** Returns the admission counters. */
+    public EventCounters<Admission.Event> arrivals() {
+        return arrivals;
+    }
+
+    /** Returns the counters for stream events. */
+    public StreamCounters counters() {
+        return counters;
+    }
+
+    /** Returns the number of open connections. */
+    public int connections() {
+        return admission.connections();
+    }
+
+    /** Admits a connection, or returns null if a limit is reached. See {@link Admission#admit}. */
+    Admission.@Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
+        Admission.Ticket ticket = admission.admit(peer, close);
+        if (ticket == null) {
+            LOG.debug("connection refused, a limit is reached: peer={}", peer);
+        }
+        return ticket;
+    }
+
+    /**
+     * Registers the stream of an admitted connection. Returns false if the endpoint has since closed, so that the
+     * caller must end the stream.
+     */
+    boolean add(StreamCore stream) {
+        open.add(stream);
+        return !admission.closed();
+    }
+
+    void remove(StreamCore stream) {
+        open.remove(stream);
+    }
+
+    /** Closes all open streams, but continues to admit new ones. */
+    public void closeStreams(StreamError error) {
+        for (StreamCore stream : open) {
+            stream.later(() -> stream.shutDown(error));
+        }
+    }
+
+    /** Stops admitting connections and closes all streams. Completes when the last connection has closed. */
+    public CompletionStage<Void> close(StreamError error) {
+        CompletionStage<Void> empty = admission.close();
+        closeStreams(error);
+        return empty;
+    }
+}

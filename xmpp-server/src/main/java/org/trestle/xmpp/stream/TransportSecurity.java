@@ -1,0 +1,27 @@
+package org.trestle.xmpp.stream;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.sasl.SaslChannel;
+
+/** The TLS state of the connection that carries a stream. */
+interface TransportSecurity {
+
+    /** Whether TLS protects the connection. Thread-safe. */
+    boolean isSecured();
+
+    /** Returns the domain for which TLS was negotiated, or null if the client named none. */
+    @Nullable
+    String serverName();
+
+    /** Returns the properties of the connection that SASL depends on. */
+    SaslChannel sasl(boolean plainAllowed);
+
+    /** Whether STARTTLS is possible (RFC 6120 5). */
+    boolean canStartTls();
+
+    /**
+     * Sends {@code <proceed/>} and starts TLS. Does nothing and returns false if further input has followed
+     * {@code <starttls/>}.
+     */
+    boolean startTls(@Nullable String domain);
+}

@@ -1,0 +1,103 @@
+package org.trestle.node;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.StateUsage;
+
+/** Cluster statuses for the situations in which commands are tested. */
+final class TestClusterStatuses {
+    private TestClusterStatuses() {}
+
+    static ClusterStatus alone() {
+        return new ClusterStatus(
+                FakeNode.SELF,
+                false,
+                Role.LEADER,
+                1,
+                FakeNode.SELF,
+                Duration.ofSeconds(243),
+                Instant.parse("2026-11-21T15:30:00.5Z"),
+                7,
+                List.of(peer(FakeNode.SELF, 1, true, Duration.ZERO)));
+    }
+
+    static ClusterStatus removed() {
+        ClusterStatus before = three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        return new ClusterStatus(
+                before.self(),
+                true,
+                before.role(),
+                before.term(),
+                null,
+                before.sinceLeaderChange(),
+                before.lastLeaderChange(),
+                before.commitIndex(),
+                before.peers(),
+                "this node was removed from its cluster");
+    }
+
+    static ClusterStatus full() {
+        ClusterStatus three = three(Role.LEADER, FakeNode.SELF, true);
+        return new ClusterStatus(
+                three.self(),
+                true,
+                three.role(),
+                three.term(),
+                three.leader(),
+                three.sinceLeaderChange(),
+                three.lastLeaderChange(),
+                three.commitIndex(),
+                three.peers(),
+                null,
+                new StateUsage(
+                        70 << 20,
+                        100 << 20,
+                        List.of(
+                                new StateUsage.Part("messages", 49 << 20, 50 << 20),
+                                new StateUsage.Part("accounts", 21 << 20, 41 << 20))));
+    }
+
+    static ClusterStatus allUp(NodeId leader) {
+        ClusterStatus three = three(leader.equals(FakeNode.SELF) ? Role.LEADER : Role.FOLLOWER, leader, true);
+        return new ClusterStatus(
+                three.self(),
+                true,
+                three.role(),
+                three.term(),
+                leader,
+                three.sinceLeaderChange(),
+                three.lastLeaderChange(),
+                three.commitIndex(),
+                List.of(
+                        peer(FakeNode.SELF, 1, true, Duration.ZERO),
+                        peer(FakeNode.SECOND, 2, true, Duration.ofMillis(20)),
+                        peer(FakeNode.THIRD, 3, true, Duration.ofMillis(20))));
+    }
+
+    static ClusterStatus three(Role role, NodeId leader, boolean others) {
+        return new ClusterStatus(
+                FakeNode.SELF,
+                true,
+                role,
+                4,
+                role == Role.NO_QUORUM ? null : leader,
+                Duration.ofSeconds(243),
+                Instant.parse("2026-11-21T15:30:00.5Z"),
+                1234,
+                List.of(
+                        peer(FakeNode.SELF, 1, true, Duration.ZERO),
+                        peer(FakeNode.SECOND, 2, others, Duration.ofMillis(others ? 20 : 7_400)),
+                        peer(FakeNode.THIRD, 3, false, Duration.ofSeconds(93))));
+    }
+
+    static ClusterStatus.Peer peer(NodeId id, int number, boolean up, Duration lastContact) {
+        String host = "10.61.7." + number;
+        return new ClusterStatus.Peer(
+                id, "xmpp" + number, new NodeAddress(host, 5290), new NodeAddress(host, 5222), true, up, lastContact);
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.node.shell;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a user hears who may not look into the data directory; root, whom tests often run as, may look everywhere. */
+final class NodeUnreachableTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void namesTheOwnerAndWhatToType() {
+        assertEquals(
+                "the node in /srv/x is running, but accepts commands only from trestle and root; type: sudo -u trestle xmpp --node /srv/x …",
+                NodeUnreachable.explainOtherOwner("xmpp", Path.of("/srv/x"), "trestle", true));
+        assertEquals(
+                "whether a node runs in /var/lib/trestle can be checked only by root; type: sudo -u root turn …",
+                NodeUnreachable.explainOtherOwner("turn", Path.of("/var/lib/trestle"), "root", false));
+    }
+
+    /** What root starts leaves files that the node's own user may not write. */
+    @Test
+    void aNodeIsStartedAsItsOwnUser() throws Exception {
+        assertEquals("systemctl start trestle", StartCommand.packaged(true, "trestle", "root"));
+        assertEquals(
+                "runuser -u trestle -- trestle run --config /etc/trestle/trestle.conf",
+                StartCommand.packaged(false, "trestle", "root"));
+        assertEquals("trestle run", StartCommand.of(directory));
+    }
+
+    /** Kubernetes makes such volumes. */
+    @Test
+    void rootIsNotSuggestedForADirectoryOwnedByRoot() {
+        assertEquals("trestle run --config /etc/trestle/trestle.conf", StartCommand.packaged(false, "root", "trestle"));
+    }
+
+    @Test
+    void everybodyCanSeeThatANodeRuns() throws Exception {
+        Path socket = directory.resolve(ConsoleServer.SOCKET);
+        try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> 0)) {
+            assertTrue(NodeUnreachable.listens(socket));
+            assertFalse(NodeUnreachable.listens(directory.resolve("other.sock")));
+        }
+    }
+}

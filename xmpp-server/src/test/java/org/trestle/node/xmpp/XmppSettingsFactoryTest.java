@@ -1,0 +1,65 @@
+package org.trestle.node.xmpp;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.net.ServerKeys;
+import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.node.config.ConfigFile;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.config.Options;
+import org.trestle.node.pki.SelfSignedIdentityStore;
+import org.trestle.node.ports.ListenAddresses;
+import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.server.XmppSettings;
+import org.trestle.xmpp.stream.LoginListener;
+
+final class XmppSettingsFactoryTest {
+    @TempDir
+    Path data;
+
+    @Test
+    void clientsNeedTlsUnlessOperatorAndAddressSayOtherwise() throws Exception {
+        assertTrue(tlsRequired("", "127.0.0.1"));
+        assertFalse(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.1"));
+        assertFalse(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.2", "::1"));
+        assertTrue(tlsRequired("trestle.clients.plain-on-loopback = true", "0.0.0.0"));
+        assertTrue(tlsRequired("trestle.clients.plain-on-loopback = true", "::"));
+        assertTrue(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.1", "0.0.0.0"));
+    }
+
+    @Test
+    void listensOnAddressesOfBothKinds() throws Exception {
+        XmppSettings settings = settings("trestle.listen.client = 6222", "127.0.0.1", "::1");
+        assertEquals(2, settings.clients().size());
+        assertEquals(16, settings.clients().get(1).getAddress().getAddress().length);
+        assertEquals(6222, settings.clients().get(1).getPort());
+    }
+
+    private boolean tlsRequired(String options, String... listen) throws Exception {
+        return settings(options, listen).client().tlsRequired();
+    }
+
+    private XmppSettings settings(String options, String... listen) throws Exception {
+        Options config = ConfigFile.read(Files.writeString(data.resolve("trestle.conf"), options));
+        ServerKeys keys = new ServerKeys(
+                new SelfSignedIdentityStore(data, new SecureRandom()).identity(List.of("example.com"), Instant.now()));
+        return new XmppSettingsFactory(
+                        NodeConfig.read(config, data),
+                        XmppConfig.read(config),
+                        keys,
+                        List.of(),
+                        ExternalServices.NONE,
+                        LoginListener.NONE,
+                        BufferBudgets.standalone())
+                .settings(ListenAddresses.of(List.of(listen)));
+    }
+}

@@ -1,0 +1,41 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.Role;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomConfig;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** Writes rooms and occupants directly into the tables, without a server. */
+public final class RoomRows {
+    private RoomRows() {}
+
+    /** Writes a persistent room as an earlier release did, without a creator. */
+    public static void persistentRoom(Tables tables, BareJid address, Map<String, Affiliation> affiliations) {
+        RoomConfig config = new RoomConfig("", "", "", true, true, false, false, false, true, false, "", 0, 20);
+        Room room = new Room(config, RoomPrivacy.DEFAULT, affiliations, false, "salt", null, Change.ABSENT);
+        tables.commit(Change.of()
+                .put(RoomStore.ROOMS, address.toString(), room.encode())
+                .build());
+    }
+
+    /** Returns an event row without events. */
+    public static byte[] noEvents() {
+        return RoomWriter.NO_EVENTS.clone();
+    }
+
+    public static void addOccupant(Tables tables, BareJid room, String nick, Jid who, String presence) {
+        Occupant occupant = new Occupant(
+                nick, true, who, "session of " + nick, Role.MODERATOR, presence.getBytes(StandardCharsets.UTF_8), 0);
+        tables.commit(Change.of()
+                .put(RoomStore.OCCUPANTS, room + "/" + nick, occupant.encode())
+                .build());
+    }
+}

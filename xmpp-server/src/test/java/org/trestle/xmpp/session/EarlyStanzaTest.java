@@ -1,0 +1,33 @@
+package org.trestle.xmpp.session;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.stanza.Message;
+
+final class EarlyStanzaTest {
+    private static EarlyStanza of(String sender, int number) {
+        return new EarlyStanza(
+                UnacknowledgedQueue.Sent.fromLog(Message.of(Message.Type.CHAT, null, null)), sender, number);
+    }
+
+    @Test
+    void eachSendersStanzasAreSortedBySequenceNumber() {
+        assertEquals(
+                List.of(
+                        of("a", 5),
+                        of("", 0),
+                        of("b", Integer.MAX_VALUE),
+                        of("a", 6),
+                        of("b", Integer.MIN_VALUE),
+                        of("a", 7)),
+                EarlyStanza.inOrder(List.of(
+                        of("a", 7),
+                        of("", 0),
+                        of("b", Integer.MIN_VALUE),
+                        of("a", 5),
+                        of("b", Integer.MAX_VALUE),
+                        of("a", 6))));
+    }
+}
