@@ -112,8 +112,8 @@ final class DoctorIT {
         for (int i = 1; i <= 3; i++) {
             assertTrue(way.contains("From node" + i + ":\n"), way);
         }
-        assertTrue(way.contains(" greets " + jid), way);
-        assertTrue(way.contains("SUCCESS: to the leader and back in "), way);
+        assertTrue(way.contains(" opens a stream for " + jid), way);
+        assertTrue(way.contains("SUCCESS: the round trip to the leader took "), way);
         assertTrue(!way.contains(secret), "no secret is shown");
         assertEquals(before, node.command("xmpp", "sessions", jid), "the call bridge is connected as before");
         assertTrue(bridge.open());

@@ -63,7 +63,7 @@ final class StartupDiagnosis {
         return finding(message, "correct the file; \"trestle run\" rejects it too");
     }
 
-    /** Returns the finding for a node that is running but does not respond. */
+    /** Returns the finding for a node that runs, but does not answer. */
     static Finding unresponsive(Path data) {
         return finding(ResponsivenessProbe.description(data), ResponsivenessProbe.remedy(data));
     }

@@ -80,7 +80,7 @@ final class DoctorMainTest {
     void aNodeThatRunsButDoesNotAnswer() throws IOException {
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(data.resolve("admin.sock")));
-            assertFirstLine("FAILURE: the node in " + data + " is running but does not respond", runDoctor(""));
+            assertFirstLine("FAILURE: the node in " + data + " runs, but does not answer", runDoctor(""));
         }
     }
 

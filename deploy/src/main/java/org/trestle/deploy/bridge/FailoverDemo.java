@@ -104,7 +104,7 @@ final class FailoverDemo {
                         ? "kill -9 " + before.node() + ", the leader of term " + before.term()
                         : "kill -9 " + victim.getFileName() + "; " + before.node() + " leads"));
 
-        print(traffic, people, found ? after[0] : null, elected[0], recovered);
+        boolean consistent = print(traffic, people, found ? after[0] : null, elected[0], recovered);
         String picture = arguments.values().get("picture");
         if (picture != null && isLeader && after[0] != null && recovered) {
             FailoverTimeline timeline = new FailoverTimeline(killed, before.node(), elected[0], after[0].node());
@@ -116,10 +116,15 @@ final class FailoverDemo {
         if (!whole) {
             System.out.println("FAILURE: not every stanza has arrived once and in order");
         }
-        return found && recovered && whole;
+        if (!consistent) {
+            System.out.println(
+                    "FAILURE: an acknowledged command was lost, or the nodes' states could not be shown to be equal");
+        }
+        return found && recovered && whole && consistent;
     }
 
-    private void print(
+    /** Prints the report. Returns whether every acknowledged command survived and all nodes have the same state. */
+    private boolean print(
             BridgeTraffic traffic,
             UserTraffic people,
             @Nullable ReportedLeader after,
@@ -193,6 +198,7 @@ final class FailoverDemo {
                 writes.count(),
                 lostWrites,
                 differences[0]);
+        return lostWrites == 0 && differences[0] == 0;
     }
 
     private static Stream<MessageFlow> all(BridgeTraffic traffic, UserTraffic people) {

@@ -56,7 +56,7 @@ public final class ResponsivenessProbe extends Thread {
 
     /** Returns the message for a node that does not respond. */
     public static String description(Path directory) {
-        return "the node in ".concat(directory.toString()).concat(" is running but does not respond");
+        return "the node in ".concat(directory.toString()).concat(" runs, but does not answer");
     }
 
     public static String remedy(Path directory) {

@@ -191,9 +191,8 @@ final class ConsoleTest {
         Files.writeString(directory.resolve("lock"), "4711");
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(directory.resolve("admin.sock")), 1);
-            String silent =
-                    "xmpp: the node in " + directory + " is running but does not respond: if its process was stopped,"
-                            + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
+            String silent = "xmpp: the node in " + directory + " runs, but does not answer: if its process was stopped,"
+                    + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
             long start = System.nanoTime();
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
             assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "it waits for ever");
