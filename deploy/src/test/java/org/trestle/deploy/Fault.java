@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A failure or a maintenance operation that hits a cluster of three nodes while a history is recorded. */
@@ -257,7 +257,7 @@ enum Fault {
         }
 
         private void kill(int node) throws InterruptedException {
-            history.write("director", cluster.node(node).name(), Type.FAILS);
+            history.write("director", cluster.node(node).name(), EventType.FAILS);
             cluster.node(node).kill();
         }
 

@@ -31,7 +31,7 @@ import org.trestle.deploy.bridge.OperatorWrites;
 import org.trestle.deploy.bridge.RoamingUser;
 import org.trestle.deploy.bridge.RoomVisitor;
 import org.trestle.deploy.bridge.UserTraffic;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 import org.trestle.deploy.history.HistoryVerdict;
 
@@ -103,9 +103,9 @@ final class HistoriesIT {
             node.listen(line -> {
                 Matcher lost = LOST.matcher(line);
                 if (lost.find()) {
-                    history.write("log", names.get(lost.group(1)), Type.FAILS);
+                    history.write("log", names.get(lost.group(1)), EventType.FAILS);
                 } else if (line.contains(" fenced: ")) {
-                    history.write("log", node.name(), Type.FENCES, Long.toString(LEASE_MILLIS));
+                    history.write("log", node.name(), EventType.FENCES, Long.toString(LEASE_MILLIS));
                 }
             });
         }
@@ -256,18 +256,18 @@ final class HistoriesIT {
             fault.begin(scene, node); // The lease is counted from a moment at which the node is certainly cut off.
             words.add(Long.toString(fault.silentAfter(LEASE_MILLIS)));
         }
-        history.write("director", name, Type.BEGINS, words.toArray(String[]::new));
+        history.write("director", name, EventType.BEGINS, words.toArray(String[]::new));
         if (!fault.losesQuorum()) {
             fault.begin(scene, node);
         }
         pause(random.nextInt((int) LEASE_MILLIS));
         rover.move();
         pause((int) LEASE_MILLIS / 2 + random.nextInt((int) LEASE_MILLIS));
-        history.write("director", name, Type.ENDS, fault.toString());
+        history.write("director", name, EventType.ENDS, fault.toString());
         fault.end(scene, node);
         scene.cluster().awaitHealthy();
         awaitClients();
-        history.write("director", name, Type.WHOLE);
+        history.write("director", name, EventType.WHOLE);
         System.out.println("histories: " + name + " " + fault.description());
     }
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.trestle.deploy.bridge.RoomVisitor;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Rolls a running cluster back to a backup, after {@code leaver} has left a room and {@code joiner} has joined it. */
@@ -14,13 +14,13 @@ record Rollback(RoomVisitor leaver, RoomVisitor joiner, Path directory, HistoryF
         join(leaver);
         Path file = directory.resolve("history.bak");
         Files.deleteIfExists(file);
-        history.write("director", node.name(), Type.BACKS_UP);
+        history.write("director", node.name(), EventType.BACKS_UP);
         backup(node, "snapshot", file);
         leave(leaver);
         join(joiner);
-        history.write("director", node.name(), Type.ROLLS_BACK);
+        history.write("director", node.name(), EventType.ROLLS_BACK);
         backup(node, "rollback --force", file);
-        history.write("director", node.name(), Type.ROLLED_BACK);
+        history.write("director", node.name(), EventType.ROLLED_BACK);
     }
 
     void finish() {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.node.alarms.Alarm;
 import org.trestle.node.alarms.AlarmCollector;
 import org.trestle.node.turn.LoopbackRelay;
@@ -117,7 +117,7 @@ final class ApiV1Test {
     void replaysLegacySupportArticles() throws Exception {
         String recorded = Files.readString(DIALOGUE);
         StringBuilder actual = new StringBuilder();
-        node.status = TestClusterStatuses.three(Role.LEADER, FakeNode.SELF, true);
+        node.status = TestClusterStatuses.three(NodeRole.LEADER, FakeNode.SELF, true);
         try (LoopbackRelay relay = new LoopbackRelay(data)) {
             String port = Integer.toString(relay.port());
             String id = "none yet";
@@ -206,7 +206,7 @@ final class ApiV1Test {
 
     @Test
     void alarmsOfOtherNodesAreThereToo() throws Exception {
-        node.status = TestClusterStatuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
+        node.status = TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true);
         node.remoteAlarms.add(
                 new Alarm(Alarm.BRIDGE_REFUSED, "cb1", "error", "cb1 cannot connect", "give it the secret"));
         NodeList all = xml("GET", "/api/v1/system/alarms", "").getElementsByTagName("alarm");
@@ -217,7 +217,7 @@ final class ApiV1Test {
 
     @Test
     void alarmsIncludeTheirRemedy() throws Exception {
-        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
         Element alarms = xml("GET", "/api/v1/system/alarms", "");
         assertEquals("3", alarms.getAttribute("total"));
         List<String> remedies = new ArrayList<>();

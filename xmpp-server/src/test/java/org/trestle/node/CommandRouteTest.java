@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.RecordingTerminal;
@@ -153,7 +153,7 @@ final class CommandRouteTest {
         assertRefused(405, "use GET", post("xmpp/status", "{}"));
         assertRefused(400, "true or false", post("xmpp/reset", "{\"force\":\"maybe\"}"));
         assertRefused(400, "not valid JSON", post("xmpp/reset", "{\"force\":"));
-        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
         assertEquals(200, get("xmpp/cluster/status").statusCode());
         assertEquals(503, get("xmpp/cluster/status?check").statusCode());
     }

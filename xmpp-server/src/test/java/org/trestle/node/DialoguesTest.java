@@ -124,14 +124,17 @@ final class DialoguesTest {
     private static void applyDirective(FakeNode node, Path data, String what) throws IOException {
         switch (what) {
             case "leader" ->
-                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.LEADER, FakeNode.SELF, true);
+                node.status = TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.LEADER, FakeNode.SELF, true);
             case "three nodes up" -> node.status = TestClusterStatuses.allUp(FakeNode.SELF);
             case "follower" ->
-                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.FOLLOWER, FakeNode.SECOND, true);
+                node.status =
+                        TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.FOLLOWER, FakeNode.SECOND, true);
             case "no quorum" ->
-                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, false);
+                node.status =
+                        TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.NO_QUORUM, FakeNode.SECOND, false);
             case "no leader" ->
-                node.status = TestClusterStatuses.three(org.trestle.cluster.api.Role.NO_QUORUM, FakeNode.SECOND, true);
+                node.status =
+                        TestClusterStatuses.three(org.trestle.cluster.api.NodeRole.NO_QUORUM, FakeNode.SECOND, true);
             case "cb1 connected to this node" -> node.connected("cb1.example.com");
             case "focus and a bridge" -> node.conference("meet.example.com");
             case "a public key in token.pem, its private one in token.key" -> {

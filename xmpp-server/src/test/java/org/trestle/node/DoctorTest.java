@@ -19,7 +19,7 @@ import org.trestle.auth.callbridge.Secret;
 import org.trestle.auth.callbridge.TableCallBridges;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.alarms.Alarm;
@@ -60,7 +60,7 @@ final class DoctorTest {
     void healthy() throws Exception {
         node = new FakeNode(data);
         node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        node.status = up(TestClusterStatuses.three(Role.FOLLOWER, FakeNode.SECOND, true));
+        node.status = up(TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true));
         node.zones.server("10.61.7.53", FakeZones.correctZone());
     }
 
@@ -231,7 +231,7 @@ final class DoctorTest {
 
     @Test
     void aNodeIsLost() throws Exception {
-        node.status = TestClusterStatuses.three(Role.FOLLOWER, FakeNode.SECOND, true);
+        node.status = TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true);
         assertCause("the node xmpp3 (10.61.7.3:5290) is unreachable");
     }
 
@@ -258,7 +258,7 @@ final class DoctorTest {
 
     @Test
     void theMajorityIsLost() throws Exception {
-        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
         assertCause("has no quorum and refuses connections: 1 of 3 nodes are up", LOGINS, BRIDGES);
     }
 
@@ -349,7 +349,7 @@ final class DoctorTest {
     @Test
     void lowerLayerIsReportedFirst() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp.*", ""));
-        node.status = TestClusterStatuses.three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        node.status = TestClusterStatuses.three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
         node.hostFindings.addAll(new HostResources(data, 12 << 20, 100, 1024).findings());
         assertCause("is full", LOGINS, BRIDGES, MEDIA);
     }

@@ -38,8 +38,8 @@ import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -542,7 +542,7 @@ final class FakeNode implements XmppControl, Membership {
         status = new ClusterStatus(
                 SELF,
                 true,
-                Role.LEADER,
+                NodeRole.LEADER,
                 1,
                 SELF,
                 Duration.ofMillis(1500),
@@ -565,7 +565,7 @@ final class FakeNode implements XmppControl, Membership {
             return CompletableFuture.failedFuture(
                     new MembershipException("this node has of its own: 1 of callbridges. Repeat with --drop-data"));
         }
-        status = TestClusterStatuses.three(Role.FOLLOWER, SECOND, true);
+        status = TestClusterStatuses.three(NodeRole.FOLLOWER, SECOND, true);
         return CompletableFuture.completedFuture(null);
     }
 
@@ -579,7 +579,7 @@ final class FakeNode implements XmppControl, Membership {
     @Override
     public CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
-        if (!force && status.role() == Role.NO_QUORUM && status.notice() == null) {
+        if (!force && status.role() == NodeRole.NO_QUORUM && status.notice() == null) {
             return CompletableFuture.failedFuture(new MembershipException("this node has lost its cluster"));
         }
         boolean others = status.peers().size() > 1;

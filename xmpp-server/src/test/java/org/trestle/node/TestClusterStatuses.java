@@ -6,7 +6,7 @@ import java.util.List;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateUsage;
 
 /** Cluster statuses for the situations in which commands are tested. */
@@ -17,7 +17,7 @@ final class TestClusterStatuses {
         return new ClusterStatus(
                 FakeNode.SELF,
                 false,
-                Role.LEADER,
+                NodeRole.LEADER,
                 1,
                 FakeNode.SELF,
                 Duration.ofSeconds(243),
@@ -27,7 +27,7 @@ final class TestClusterStatuses {
     }
 
     static ClusterStatus removed() {
-        ClusterStatus before = three(Role.NO_QUORUM, FakeNode.SECOND, false);
+        ClusterStatus before = three(NodeRole.NO_QUORUM, FakeNode.SECOND, false);
         return new ClusterStatus(
                 before.self(),
                 true,
@@ -42,7 +42,7 @@ final class TestClusterStatuses {
     }
 
     static ClusterStatus full() {
-        ClusterStatus three = three(Role.LEADER, FakeNode.SELF, true);
+        ClusterStatus three = three(NodeRole.LEADER, FakeNode.SELF, true);
         return new ClusterStatus(
                 three.self(),
                 true,
@@ -63,7 +63,7 @@ final class TestClusterStatuses {
     }
 
     static ClusterStatus allUp(NodeId leader) {
-        ClusterStatus three = three(leader.equals(FakeNode.SELF) ? Role.LEADER : Role.FOLLOWER, leader, true);
+        ClusterStatus three = three(leader.equals(FakeNode.SELF) ? NodeRole.LEADER : NodeRole.FOLLOWER, leader, true);
         return new ClusterStatus(
                 three.self(),
                 true,
@@ -79,13 +79,13 @@ final class TestClusterStatuses {
                         peer(FakeNode.THIRD, 3, true, Duration.ofMillis(20))));
     }
 
-    static ClusterStatus three(Role role, NodeId leader, boolean others) {
+    static ClusterStatus three(NodeRole role, NodeId leader, boolean others) {
         return new ClusterStatus(
                 FakeNode.SELF,
                 true,
                 role,
                 4,
-                role == Role.NO_QUORUM ? null : leader,
+                role == NodeRole.NO_QUORUM ? null : leader,
                 Duration.ofSeconds(243),
                 Instant.parse("2026-11-21T15:30:00.5Z"),
                 1234,

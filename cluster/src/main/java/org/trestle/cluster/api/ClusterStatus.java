@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterStatus(
         NodeId self,
         boolean clustered,
-        Role role,
+        NodeRole role,
         long term,
         @Nullable NodeId leader,
         @Nullable Duration sinceLeaderChange,
@@ -55,7 +55,7 @@ public record ClusterStatus(
     public ClusterStatus(
             NodeId self,
             boolean clustered,
-            Role role,
+            NodeRole role,
             long term,
             @Nullable NodeId leader,
             @Nullable Duration sinceLeaderChange,
@@ -69,7 +69,7 @@ public record ClusterStatus(
     public ClusterStatus(
             NodeId self,
             boolean clustered,
-            Role role,
+            NodeRole role,
             long term,
             @Nullable NodeId leader,
             @Nullable Duration sinceLeaderChange,

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.LogStatus;
@@ -93,7 +93,7 @@ final class LeaveProcedure {
             progress.accept("this node is in no cluster");
             return CompletableFuture.completedFuture(null);
         }
-        boolean lost = status.role() == Role.NO_QUORUM && !expelled;
+        boolean lost = status.role() == NodeRole.NO_QUORUM && !expelled;
         String refusal = lost
                 ? MembershipPolicy.leaveWithoutQuorum(host.self(), options.force())
                 : MembershipPolicy.leave(status.peers(), host.self(), options.force() || options.resumed() || expelled);
@@ -110,13 +110,16 @@ final class LeaveProcedure {
         // longer reliable.
         boolean kept = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
-                && status.role() == Role.NO_QUORUM;
+                && status.role() == NodeRole.NO_QUORUM;
         return new StepRunner(host.files(), crashes, progress)
                 .then(
                         "leave: silence",
                         "",
                         () -> status.peers().size() > 1 ? options.stopServing().get() : nothing())
-                .then("leave: read", "", () -> status.role() == Role.NO_QUORUM && !kept ? salvage(progress) : nothing())
+                .then(
+                        "leave: read",
+                        "",
+                        () -> status.role() == NodeRole.NO_QUORUM && !kept ? salvage(progress) : nothing())
                 .work("leave: carry", "keeping a copy of domains, users and call bridges", () -> {
                     if (kept) {
                         return;

@@ -23,7 +23,7 @@ import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.StoredInvite;
 
@@ -196,7 +196,7 @@ public final class MembershipCommands implements Membership {
 
     private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions wish) {
         CompletableFuture<Void> known = new CompletableFuture<>();
-        if (host.status().role() == Role.NO_QUORUM && !expelled()) {
+        if (host.status().role() == NodeRole.NO_QUORUM && !expelled()) {
             // Wait until the node accepts connections, learns that it was removed, or times out.
             settled().whenComplete((asked, late) -> known.complete(null));
             queryStatus().thenAccept(expelled -> {
@@ -215,7 +215,7 @@ public final class MembershipCommands implements Membership {
      * reason to refuse or abandon a command.
      */
     private CompletionStage<Void> settled() {
-        return host.status().role() == Role.NO_QUORUM && !expelled()
+        return host.status().role() == NodeRole.NO_QUORUM && !expelled()
                 ? host.awaitServing(QUORUM_TIMEOUT).handleAsync((serves, late) -> null, host.files())
                 : CompletableFuture.completedFuture(null);
     }
@@ -227,7 +227,7 @@ public final class MembershipCommands implements Membership {
         if (peer == null && removed == null) {
             return StepRunner.refuse(MembershipPolicy.unknown(status.peers(), node));
         }
-        if (status.role() == Role.NO_QUORUM) {
+        if (status.role() == NodeRole.NO_QUORUM) {
             return StepRunner.refuse("this cluster has no quorum (" + status.votersUp() + " of " + status.voters()
                     + " voters are up), and no node can be removed without one. Bring another node back "
                     + "first; \"xmpp cluster status\" says what to do if the others are permanently lost.");

@@ -14,7 +14,7 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.membership.AdmissionProtocol;
@@ -32,7 +32,8 @@ final class StatusView {
     static ClusterStatus of(NodeComponents parts, @Nullable LocalMember present, NodeId self, @Nullable String notice) {
         if (present == null) {
             Peer alone = self(parts, self, false);
-            return new ClusterStatus(self, false, Role.JOINING, 0, null, null, null, 0, List.of(alone), notice, null);
+            return new ClusterStatus(
+                    self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(alone), notice, null);
         }
         LogStatus log = present.log().status();
         List<Peer> peers = peers(parts, present, log, self);
@@ -51,18 +52,18 @@ final class StatusView {
                 parts.state().use());
     }
 
-    private static Role role(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
+    private static NodeRole role(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
         boolean votes = log.members().stream().anyMatch(member -> member.id().equals(self) && member.voting());
         if (present.joining() && !votes) {
-            return Role.JOINING;
+            return NodeRole.JOINING;
         }
         if (!parts.serving().serving()) {
-            return Role.NO_QUORUM;
+            return NodeRole.NO_QUORUM;
         }
         if (log.leading()) {
-            return Role.LEADER;
+            return NodeRole.LEADER;
         }
-        return log.leader() == null ? Role.CANDIDATE : Role.FOLLOWER;
+        return log.leader() == null ? NodeRole.CANDIDATE : NodeRole.FOLLOWER;
     }
 
     private static List<Peer> peers(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 
 final class StandAloneTest {
     @TempDir
@@ -43,7 +43,7 @@ final class StandAloneTest {
         assertTrue(node.serving());
         NodeId id = node.self();
         ClusterStatus status = node.status();
-        assertEquals(Role.LEADER, status.role());
+        assertEquals(NodeRole.LEADER, status.role());
         assertFalse(status.clustered());
         assertEquals(1, status.peers().size());
         byte[] value = "keys".getBytes(StandardCharsets.UTF_8);

@@ -3,7 +3,7 @@ package org.trestle.deploy.bridge;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.trestle.deploy.history.HistoryEvent;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Records client events in a history and forwards them to another listener. */
@@ -21,12 +21,12 @@ final class HistoryRecorder implements SampleClient.Listener {
         this.next = next;
     }
 
-    private void write(SampleClient person, Type what, String... words) {
+    private void write(SampleClient person, EventType what, String... words) {
         InetSocketAddress node = person.node();
         write(person, node == null ? HistoryEvent.NO_NODE : name(node), what, words);
     }
 
-    private void write(SampleClient person, String node, Type what, String... words) {
+    private void write(SampleClient person, String node, EventType what, String... words) {
         history.write(person.name() + suffix, node, what, words);
     }
 
@@ -41,25 +41,29 @@ final class HistoryRecorder implements SampleClient.Listener {
 
     @Override
     public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
-        write(person, name(node), resumed ? Type.RESUMES : Type.BINDS, history.micros(person.connectingSince()));
+        write(
+                person,
+                name(node),
+                resumed ? EventType.RESUMES : EventType.BINDS,
+                history.micros(person.connectingSince()));
         next.connected(person, node, resumed);
     }
 
     @Override
     public void disconnected(SampleClient person, InetSocketAddress node, String why) {
-        write(person, name(node), Type.LOSES, why.replace(' ', '-').replace('\n', '-'));
+        write(person, name(node), EventType.LOSES, why.replace(' ', '-').replace('\n', '-'));
         next.disconnected(person, node, why);
     }
 
     @Override
     public void sent(SampleClient person, String to, String id) {
-        write(person, Type.SENDS, name(to), id);
+        write(person, EventType.SENDS, name(to), id);
         next.sent(person, to, id);
     }
 
     @Override
     public void acknowledged(SampleClient person, String to, String id) {
-        write(person, Type.ACKED, name(to), id);
+        write(person, EventType.ACKED, name(to), id);
         next.acknowledged(person, to, id);
     }
 
@@ -70,40 +74,40 @@ final class HistoryRecorder implements SampleClient.Listener {
         if (!message.body().isEmpty() && "groupchat".equals(message.attribute("type"))) {
             write(
                     person,
-                    message.isDelayed() ? Type.READS_UP : Type.HEARS,
+                    message.isDelayed() ? EventType.READS_UP : EventType.HEARS,
                     name(from),
                     from.substring(from.indexOf('/') + 1),
                     id,
                     String.valueOf(message.stanzaId()));
         } else if (!message.body().isEmpty()) {
-            write(person, message.isDelayed() ? Type.GETS_LATE : Type.GETS, name(from), id);
+            write(person, message.isDelayed() ? EventType.GETS_LATE : EventType.GETS, name(from), id);
         }
         next.message(person, message);
     }
 
     @Override
     public void returned(SampleClient person, String to, String id) {
-        write(person, Type.RETURNED, name(to), id);
+        write(person, EventType.RETURNED, name(to), id);
         next.returned(person, to, id);
     }
 
     @Override
     public void left(SampleClient person, String from) {
         if (from.contains("@conference.")) {
-            write(person, Type.SEES_LEAVE, name(from), from.substring(from.indexOf('/') + 1));
+            write(person, EventType.SEES_LEAVE, name(from), from.substring(from.indexOf('/') + 1));
         }
         next.left(person, from);
     }
 
     @Override
     public void confirms(SampleClient person) {
-        write(person, Type.CONFIRMS);
+        write(person, EventType.CONFIRMS);
         next.confirms(person);
     }
 
     @Override
     public void answered(SampleClient person, long askedNanos) {
-        write(person, Type.ANSWERED, history.micros(askedNanos));
+        write(person, EventType.ANSWERED, history.micros(askedNanos));
         next.answered(person, askedNanos);
     }
 }

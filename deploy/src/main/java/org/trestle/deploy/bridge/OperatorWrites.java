@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 import org.trestle.deploy.history.Ranges;
 
@@ -63,11 +63,11 @@ public final class OperatorWrites {
             String name = PREFIX + number;
             attempted.add(name);
             Path directory = directories.get(number % directories.size());
-            note(directory, Type.WRITES, Integer.toString(number));
+            note(directory, EventType.WRITES, Integer.toString(number));
             try {
                 if (NodeConsole.execute(directory, "callbridge", "add", name).success()) {
                     acknowledged.add(name);
-                    note(directory, Type.WROTE, Integer.toString(number));
+                    note(directory, EventType.WROTE, Integer.toString(number));
                 }
             } catch (IOException noNodeThere) {
                 // The node was killed, so the write is not acknowledged.
@@ -79,7 +79,7 @@ public final class OperatorWrites {
         }
     }
 
-    private void note(Path directory, Type what, String word) {
+    private void note(Path directory, EventType what, String word) {
         if (history != null) {
             history.write("operator", "node" + (directories.indexOf(directory) + 1), what, word);
         }
@@ -98,7 +98,7 @@ public final class OperatorWrites {
                 while (names.find()) {
                     numbers.add(Integer.valueOf(names.group(1)));
                 }
-                note(directory, Type.READS, Ranges.of(numbers).toString());
+                note(directory, EventType.READS, Ranges.of(numbers).toString());
             }
         } catch (IOException dead) {
             // The next read uses another node.

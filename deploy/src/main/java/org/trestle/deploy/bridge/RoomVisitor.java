@@ -6,7 +6,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.history.HistoryEvent;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A user who stays connected, and joins and leaves a room on request. Everything that it receives goes into the history. */
@@ -43,17 +43,17 @@ public final class RoomVisitor implements SampleClient.Listener, AutoCloseable {
     }
 
     public void join() {
-        record(Type.JOINS);
+        record(EventType.JOINS);
         reading = false;
         person.presence(room, "visiting");
     }
 
     public void leave() {
-        record(Type.LEAVES);
+        record(EventType.LEAVES);
         person.leave(room);
     }
 
-    private void record(Type what) {
+    private void record(EventType what) {
         history.write(person.name(), HistoryEvent.NO_NODE, what, room.substring(0, room.indexOf('@')));
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /** Statistics on how each kind of fault affected the users. */
 final class FaultStatistics {
@@ -78,7 +78,7 @@ final class FaultStatistics {
 
     /** Returns whether the event belongs to a client that does not share its JID. */
     private static boolean isPerson(HistoryEvent event) {
-        return event.type() != Type.BEGINS && event.actor().indexOf('.') < 0;
+        return event.type() != EventType.BEGINS && event.actor().indexOf('.') < 0;
     }
 
     private static String spread(List<Long> micros) {

@@ -13,10 +13,10 @@ import java.util.Locale;
  * @param type the type of the event
  * @param arguments the arguments, which depend on the type
  */
-public record HistoryEvent(long line, long micros, String actor, String node, Type type, List<String> arguments) {
+public record HistoryEvent(long line, long micros, String actor, String node, EventType type, List<String> arguments) {
 
     /** The event types and their arguments. */
-    public enum Type {
+    public enum EventType {
         /** A client has a new session. Argument: the time of its request, in microseconds. */
         BINDS,
         /** A client has resumed its session. Argument: the time of its request. */
@@ -84,7 +84,7 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ty
             return argument;
         }
 
-        private static Type of(String argument) {
+        private static EventType of(String argument) {
             return valueOf(argument.toUpperCase(Locale.ROOT).replace('-', '_'));
         }
     }
@@ -115,7 +115,7 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ty
                     Long.parseLong(parts[0].replace(".", "")),
                     parts[1],
                     parts[2],
-                    Type.of(parts[3]),
+                    EventType.of(parts[3]),
                     List.of(parts).subList(4, parts.length));
         } catch (IllegalArgumentException unknown) {
             throw new IllegalArgumentException("line " + line + ": nothing is called \"" + parts[3] + "\"", unknown);

@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /** Writes a history. Lines appear in the order of the calls. Thread-safe. */
 public final class HistoryFile implements AutoCloseable {
@@ -40,7 +40,7 @@ public final class HistoryFile implements AutoCloseable {
         long pausedMicros = (now - watched) / 1000;
         watched = now;
         if (pausedMicros > PAUSE_THRESHOLD_MICROS) {
-            write("history", HistoryEvent.NO_NODE, Type.STOOD_STILL, Long.toString(pausedMicros));
+            write("history", HistoryEvent.NO_NODE, EventType.STOOD_STILL, Long.toString(pausedMicros));
         }
     }
 
@@ -49,7 +49,7 @@ public final class HistoryFile implements AutoCloseable {
         return Long.toString((nanos - begun) / 1000);
     }
 
-    public void write(String actor, String node, Type what, String... words) {
+    public void write(String actor, String node, EventType what, String... words) {
         writing.lock();
         try {
             if (!closed) {

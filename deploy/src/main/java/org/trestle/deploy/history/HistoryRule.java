@@ -3,7 +3,7 @@ package org.trestle.deploy.history;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /**
  * A property that every history must satisfy. A rule receives all events in order, followed by a call to {@link #end}.
@@ -55,7 +55,7 @@ abstract class HistoryRule {
     }
 
     /** Returns whether the event is a client's receipt of output from a node. */
-    static boolean isAnswer(Type what) {
+    static boolean isAnswer(EventType what) {
         return switch (what) {
             case BINDS, RESUMES, ACKED, GETS, GETS_LATE, RETURNED, HEARS, READS_UP, ANSWERED -> true;
             default -> false;

@@ -2,7 +2,7 @@ package org.trestle.deploy.history;
 
 import java.util.HashMap;
 import java.util.Map;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /**
  * No client receives a message twice. There is one exception, which is counted: a client that loses its session and
@@ -48,7 +48,7 @@ final class NoDuplicatesRule extends HistoryRule {
         HistoryEvent session = sessions.get(again.actor());
         return session != null
                 && session.line() > first.line()
-                && again.type() == Type.GETS_LATE
+                && again.type() == EventType.GETS_LATE
                 && !confirmed.has(first);
     }
 

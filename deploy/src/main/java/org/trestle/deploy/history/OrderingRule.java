@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /**
  * Every recipient receives one sender's messages in the order in which they were sent. A message sent before the
@@ -41,7 +41,7 @@ final class OrderingRule extends HistoryRule {
 
     private void arrive(HistoryEvent event) {
         if (!arrived.add(MessageDelivery.of(event))) {
-            return; // {@link NothingTwice} reports duplicates.
+            return; // {@link NoDuplicatesRule} reports duplicates.
         }
         MessageKey letter = MessageKey.of(event);
         HistoryEvent origin = sent.get(letter);
@@ -50,7 +50,7 @@ final class OrderingRule extends HistoryRule {
             return;
         }
         HistoryEvent session = sessions.get(event.actor());
-        if (event.type() == Type.GETS_LATE && session != null && session.line() > origin.line()) {
+        if (event.type() == EventType.GETS_LATE && session != null && session.line() > origin.line()) {
             return;
         }
         Route route = new Route(letter.from(), letter.to(), event.actor());

@@ -2,7 +2,7 @@ package org.trestle.deploy.history;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.deploy.history.HistoryEvent.Type;
+import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /** Tracks the pauses of the recording process. Events that occurred during a pause were recorded late. */
 final class RecorderPauses {
@@ -12,7 +12,7 @@ final class RecorderPauses {
     private final List<HistoryEvent> stalls = new ArrayList<>();
 
     void accept(HistoryEvent event) {
-        if (event.type() == Type.STOOD_STILL) {
+        if (event.type() == EventType.STOOD_STILL) {
             stalls.add(event);
         }
     }

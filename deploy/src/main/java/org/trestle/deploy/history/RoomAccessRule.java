@@ -46,7 +46,7 @@ final class RoomAccessRule extends HistoryRule {
         HistoryEvent firstLive = live.get(seat(event));
         if (departure != null) {
             reportViolation(event.actor() + " received a message after leaving the room", departure, event);
-        } else if (event.type() == HistoryEvent.Type.HEARS) {
+        } else if (event.type() == HistoryEvent.EventType.HEARS) {
             live.putIfAbsent(seat(event), event);
         } else if (firstLive != null) {
             reportViolation(event.actor() + " received the history again", firstLive, event);

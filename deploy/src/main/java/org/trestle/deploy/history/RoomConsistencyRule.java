@@ -88,7 +88,7 @@ final class RoomConsistencyRule extends HistoryRule {
         Seat seat = new Seat(event.actor(), room);
         Presence presence = present.computeIfAbsent(seat, first -> new Presence(event));
         if (presence.positions.contains(position(event))) {
-            return; // {@link NothingTwice} reports duplicates.
+            return; // {@link NoDuplicatesRule} reports duplicates.
         }
         if (presence.last.line() != event.line() && position(presence.last) > position(event)) {
             reportViolation(event.actor() + " heard something of an earlier place later", presence.last, event);

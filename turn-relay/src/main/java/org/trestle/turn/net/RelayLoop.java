@@ -53,7 +53,7 @@ final class RelayLoop {
     private final DeadlineQueue<DtlsLeg> dtlsUnauthenticated;
     private final RecentArrivals<Channel> recentStreams;
     private final RecentArrivals<DtlsLeg> recentDtls;
-    private final StreamBuffers buffers;
+    private final ConnectionBufferBudget buffers;
     private final EpollRelaySockets sockets;
     private final Map<InetSocketAddress, UdpClientListener> udp = new HashMap<>();
     private final Map<InetSocketAddress, Channel> listeners = new HashMap<>();
@@ -78,7 +78,8 @@ final class RelayLoop {
         NetLimits limits = settings.limits();
         this.recentStreams = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops());
         this.recentDtls = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops() / 4);
-        this.buffers = new StreamBuffers(limits.bufferBytes() / settings.loops(), limits.writeBufferBytes(), counters);
+        this.buffers = new ConnectionBufferBudget(
+                limits.bufferBytes() / settings.loops(), limits.writeBufferBytes(), counters);
         executor.scheduleAtFixedRate(this::tickSafely, 1, 1, TimeUnit.SECONDS);
     }
 

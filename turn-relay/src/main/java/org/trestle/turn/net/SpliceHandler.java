@@ -23,7 +23,7 @@ final class SpliceHandler extends ChannelInboundHandlerAdapter {
     /** Splices a client's connection to a peer's connection. Closing either one closes the other. */
     static void join(Channel client, TcpPeer peer) {
         Channel remote = peer.channel();
-        StreamBuffers.Tracker buffers = client.pipeline().get(StreamBuffers.Tracker.class);
+        ConnectionBufferBudget.Tracker buffers = client.pipeline().get(ConnectionBufferBudget.Tracker.class);
         if (buffers != null) {
             buffers.watchPeer(remote);
         }

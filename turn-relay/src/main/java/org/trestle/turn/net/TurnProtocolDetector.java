@@ -115,7 +115,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
         }
         SslHandler handler = tls.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(loop.limits().handshakeSeconds(), TimeUnit.SECONDS);
-        ctx.pipeline().get(StreamBuffers.Tracker.class).watch(handler);
+        ctx.pipeline().get(ConnectionBufferBudget.Tracker.class).watch(handler);
         ctx.pipeline().addAfter(ctx.name(), null, new TurnProtocolDetector(loop, client, server, false, true));
         ctx.pipeline().addAfter(ctx.name(), null, handler);
         ctx.pipeline().remove(this);
@@ -127,7 +127,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
                 tuple, ctx.channel(), loop.datagrams(), loop.limits().writeBufferBytes());
         loop.unauthenticated(leg);
         TurnStreamDecoder stream = new TurnStreamDecoder(loop, loop.relay(), leg);
-        ctx.pipeline().get(StreamBuffers.Tracker.class).watch(stream);
+        ctx.pipeline().get(ConnectionBufferBudget.Tracker.class).watch(stream);
         ctx.pipeline().addAfter(ctx.name(), null, stream);
         ctx.pipeline().remove(this);
     }

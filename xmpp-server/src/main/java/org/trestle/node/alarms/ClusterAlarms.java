@@ -7,7 +7,7 @@ import java.util.Map;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 
 /** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
@@ -21,7 +21,7 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     public List<Alarm> now() {
         ClusterStatus status = cluster.status();
         List<Alarm> alarms = new ArrayList<>();
-        if (status.role() == Role.NO_QUORUM) {
+        if (status.role() == NodeRole.NO_QUORUM) {
             alarms.add(new Alarm(
                     Alarm.QUORUM_LOST,
                     "",

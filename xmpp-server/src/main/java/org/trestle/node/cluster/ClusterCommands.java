@@ -13,11 +13,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
@@ -83,11 +83,11 @@ public final class ClusterCommands implements Capability {
     }
 
     @Override
-    public List<Check> checks() {
+    public List<CheckResult> checks() {
         return List.of(
                 cluster.serving()
-                        ? new Check(true, "this node has a quorum")
-                        : new Check(false, "this node has no quorum: \"xmpp cluster status\" shows what to do"));
+                        ? new CheckResult(true, "this node has a quorum")
+                        : new CheckResult(false, "this node has no quorum: \"xmpp cluster status\" shows what to do"));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class ClusterCommands implements Capability {
 
     private ClusterReport status(Request request) {
         return new ClusterReport(
-                cluster.status(), new DrainingNodes(cluster.tables()).all().keySet(), request.has(Check.OPTION));
+                cluster.status(), new DrainingNodes(cluster.tables()).all().keySet(), request.has(CheckResult.OPTION));
     }
 
     private Confirmation enable() throws ConsoleException {
@@ -188,7 +188,7 @@ public final class ClusterCommands implements Capability {
 
     private Confirmation initialize(Request request) throws ConsoleException {
         ClusterStatus status = cluster.status();
-        if (status.role() == Role.NO_QUORUM && status.peers().size() > 1) {
+        if (status.role() == NodeRole.NO_QUORUM && status.peers().size() > 1) {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
                     "this node is in a cluster of " + status.peers().size() + " that has no quorum. "
@@ -206,7 +206,7 @@ public final class ClusterCommands implements Capability {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
         // The role check excludes a joining node, which does not know yet that it is clustered.
-        if (!status.clustered() && status.role() == Role.LEADER) {
+        if (!status.clustered() && status.role() == NodeRole.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }
         Membership.Invitation invitation = Await.appliedEverywhere(cluster, membership.invite(validity));

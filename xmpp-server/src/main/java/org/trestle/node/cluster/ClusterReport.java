@@ -7,9 +7,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateUsage;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
@@ -84,7 +84,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
             .optional("memory", MEMORY, report -> report.status().state())
             .with("peers", Schema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
-            .exit(report -> report.checked() && !report.serves() ? Check.EXIT_NOT_SERVING : 0);
+            .exit(report -> report.checked() && !report.serves() ? CheckResult.EXIT_NOT_SERVING : 0);
 
     private static @Nullable Long millis(@Nullable Duration time) {
         return time == null ? null : time.toMillis();
@@ -97,7 +97,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
     }
 
     private boolean serves() {
-        return status.role() != Role.NO_QUORUM && status.role() != Role.JOINING;
+        return status.role() != NodeRole.NO_QUORUM && status.role() != NodeRole.JOINING;
     }
 
     private String text() {
@@ -183,7 +183,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
     }
 
     private boolean lacksQuorum() {
-        return status.role() == Role.NO_QUORUM;
+        return status.role() == NodeRole.NO_QUORUM;
     }
 
     private String state() {

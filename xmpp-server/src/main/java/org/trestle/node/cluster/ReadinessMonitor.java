@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -67,7 +67,7 @@ public final class ReadinessMonitor implements Capability {
             setUp();
             log.info("READY node={} id={}", config.node().name(), cluster.self());
             ready = true;
-        } else if (ready && cluster.status().role() == Role.JOINING) {
+        } else if (ready && cluster.status().role() == NodeRole.JOINING) {
             log.info("this node refuses logins while it joins a cluster");
         } else if (ready) {
             log.warn("NO QUORUM: this node cannot reach a majority of its cluster and refuses logins "

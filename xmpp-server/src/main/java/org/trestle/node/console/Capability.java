@@ -21,7 +21,7 @@ public interface Capability extends AutoCloseable {
      * Returns the results of checking the prerequisites for serving; a failed check names the remedy. The list is empty
      * if the capability is disabled.
      */
-    default List<Check> checks() {
+    default List<CheckResult> checks() {
         return List.of();
     }
 

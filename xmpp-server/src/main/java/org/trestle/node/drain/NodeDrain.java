@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.console.Await;
@@ -235,8 +235,8 @@ public final class NodeDrain {
                         .toList());
     }
 
-    private String describeAccepted(Role role) {
-        if (role == Role.NO_QUORUM || role == Role.JOINING) {
+    private String describeAccepted(NodeRole role) {
+        if (role == NodeRole.NO_QUORUM || role == NodeRole.JOINING) {
             return "refuses logins because it has no quorum; \"xmpp cluster status\" shows what to do";
         }
         List<String> accepted = new ArrayList<>();

@@ -26,7 +26,7 @@ import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -254,7 +254,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
             once(() -> tables.announce(wanted));
         } else if (wanted == null && written != null) {
             once(() -> tables.withdraw(self));
-        } else if (cluster.status().role() == Role.LEADER) {
+        } else if (cluster.status().role() == NodeRole.LEADER) {
             Set<NodeId> members = new HashSet<>();
             cluster.status().peers().forEach(peer -> members.add(peer.id()));
             tables.relays().stream()

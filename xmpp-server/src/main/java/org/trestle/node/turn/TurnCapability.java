@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
@@ -46,9 +46,9 @@ public final class TurnCapability implements Capability {
     }
 
     @Override
-    public List<Check> checks() {
+    public List<CheckResult> checks() {
         TurnControl.RelayStatus now = turn.status();
-        return turn.enabled() ? List.of(new Check(now.running(), now.message())) : List.of();
+        return turn.enabled() ? List.of(new CheckResult(now.running(), now.message())) : List.of();
     }
 
     @Override

@@ -7,7 +7,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
 import org.trestle.node.console.Capability;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
@@ -49,7 +49,7 @@ public final class XmppCapability implements Capability {
     }
 
     @Override
-    public List<Check> checks() {
+    public List<CheckResult> checks() {
         return xmpp.enabled() ? commands.checks() : List.of();
     }
 
@@ -60,7 +60,7 @@ public final class XmppCapability implements Capability {
             return List.of(new Finding(Layer.SERVICE, all, "XMPP is disabled on this node", "run \"xmpp enable\""));
         }
         List<Finding> found = new ArrayList<>();
-        for (Check check : checks()) {
+        for (CheckResult check : checks()) {
             if (!check.success()) {
                 String[] parts = check.message().split(": (?=run )", 2);
                 found.add(new Finding(Layer.SERVICE, all, parts[0], parts.length == 1 ? "" : parts[1]));

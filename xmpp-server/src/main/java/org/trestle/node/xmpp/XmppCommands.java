@@ -12,7 +12,7 @@ import org.trestle.cluster.api.StateUsage;
 import org.trestle.node.cluster.ClusterLeaveProcedure;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
@@ -125,7 +125,7 @@ public final class XmppCommands {
                         "xmpp enable",
                         "",
                         "starts XMPP on this node",
-                        Check.FIELDS,
+                        CheckResult.FIELDS,
                         (commands, request) -> commands.enable()),
                 CommandDefinition.change(
                         "xmpp disable",
@@ -199,27 +199,28 @@ public final class XmppCommands {
         return new Status(
                 xmpp.status().statusText(),
                 state != null && state.alarm() ? state.summary() : null,
-                serves || !request.has(Check.OPTION) ? 0 : Check.EXIT_NOT_SERVING);
+                serves || !request.has(CheckResult.OPTION) ? 0 : CheckResult.EXIT_NOT_SERVING);
     }
 
-    private List<Check> enable() throws ConsoleException {
+    private List<CheckResult> enable() throws ConsoleException {
         xmpp.change(xmpp.state().withEnabled(true));
         return checks();
     }
 
     /** Checks the prerequisites for serving XMPP on this node, assuming that it is enabled. */
-    List<Check> checks() {
-        List<Check> checks = new ArrayList<>();
+    List<CheckResult> checks() {
+        List<CheckResult> checks = new ArrayList<>();
         if (!callBridges.list().isEmpty()) {
-            checks.add(new Check(true, "Callbridge activated"));
+            checks.add(new CheckResult(true, "Callbridge activated"));
         }
         checks.add(
                 settings.domain() != null
-                        ? new Check(true, "Domain configured")
-                        : new Check(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
-        checks.add(new Check(true, "Key and certificate pair match"));
+                        ? new CheckResult(true, "Domain configured")
+                        : new CheckResult(false, "Domain not configured: run \"xmpp domain <domain-name>\""));
+        checks.add(new CheckResult(true, "Key and certificate pair match"));
         XmppControl.ServiceStatus serving = xmpp.status();
-        checks.add(new Check(serving.running(), serving.running() ? "XMPP server enabled" : serving.statusText()));
+        checks.add(
+                new CheckResult(serving.running(), serving.running() ? "XMPP server enabled" : serving.statusText()));
         return checks;
     }
 

@@ -181,7 +181,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     /**
-     * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #part}.
+     * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #closeGracefully}.
      * Thread-safe.
      */
     void leave(StreamError error) {

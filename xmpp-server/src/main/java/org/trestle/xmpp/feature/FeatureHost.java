@@ -51,7 +51,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     private final Map<Nonza, Consumer<ClientSession>> nonzas = new HashMap<>();
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
-    private final ServedDomains services = new ServedDomains();
+    private final FeatureDomains services = new FeatureDomains();
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.auth.accounts.DeletedNames;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
@@ -70,7 +70,7 @@ public final class DeletedNameCleanup implements AutoCloseable {
     private void schedule(Duration delay) {
         if (!closed && hasWork() && active.compareAndSet(false, true)) {
             timers.after(delay, () -> {
-                if (cluster.status().role() == Role.LEADER) {
+                if (cluster.status().role() == NodeRole.LEADER) {
                     run();
                 } else {
                     timers.after(RETRY_DELAY, this::run);

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.ExpiringAccounts;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 
@@ -62,7 +62,7 @@ final class GuestExpiry implements AutoCloseable {
 
     /** Runs outside the event loops, because it scans every row. */
     private void sweep() {
-        if (cluster.serving() && cluster.status().role() == Role.LEADER && sweeping.compareAndSet(false, true)) {
+        if (cluster.serving() && cluster.status().role() == NodeRole.LEADER && sweeping.compareAndSet(false, true)) {
             CompletableFuture.supplyAsync(guests::sweep)
                     .thenCompose(rows -> rows)
                     .whenComplete((rows, failed) -> {
@@ -84,7 +84,7 @@ final class GuestExpiry implements AutoCloseable {
         if (!cluster.serving()) {
             return;
         }
-        if (!now.isBefore(next.plus(FOLLOWER_DELAY)) || cluster.status().role() == Role.LEADER) {
+        if (!now.isBefore(next.plus(FOLLOWER_DELAY)) || cluster.status().role() == NodeRole.LEADER) {
             monitor.watch(guests.removeExpired(now)).whenComplete((count, failed) -> {
                 // A failure is retried at the next tick.
                 if (failed == null) {

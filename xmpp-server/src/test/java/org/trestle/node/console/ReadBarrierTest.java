@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 
 /** The age of the state of a node without a quorum is the time since its last contact with a majority. */
 final class ReadBarrierTest {
@@ -30,7 +30,7 @@ final class ReadBarrierTest {
                     false,
                     seconds == null ? null : Duration.ofSeconds(seconds)));
         }
-        return ReadBarrier.age(new ClusterStatus(self, true, Role.NO_QUORUM, 5, null, null, null, 40, peers));
+        return ReadBarrier.age(new ClusterStatus(self, true, NodeRole.NO_QUORUM, 5, null, null, null, 40, peers));
     }
 
     @Test

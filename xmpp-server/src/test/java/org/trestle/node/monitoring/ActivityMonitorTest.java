@@ -18,8 +18,8 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -138,7 +138,7 @@ final class ActivityMonitorTest {
         @Override
         public ClusterStatus status() {
             return new ClusterStatus(
-                    self, true, Role.FOLLOWER, 4, TWO, null, null, 9, List.of(peer(ONE, 1), peer(TWO, 2)));
+                    self, true, NodeRole.FOLLOWER, 4, TWO, null, null, 9, List.of(peer(ONE, 1), peer(TWO, 2)));
         }
 
         private static ClusterStatus.Peer peer(NodeId id, int number) {

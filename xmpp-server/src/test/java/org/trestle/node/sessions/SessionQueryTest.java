@@ -25,8 +25,8 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -191,7 +191,7 @@ final class SessionQueryTest {
         public ClusterStatus status() {
             List<ClusterStatus.Peer> peers =
                     List.of(peer(HERE, "here"), peer(THERE, "there"), peer(LocalNode.SELF, "local"));
-            return new ClusterStatus(self, true, Role.FOLLOWER, 1, self, null, null, 0, peers);
+            return new ClusterStatus(self, true, NodeRole.FOLLOWER, 1, self, null, null, 0, peers);
         }
 
         @Override

@@ -9,8 +9,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 
 /** A fake cluster that provides only its member list and RPCs. */
 public final class TestMembers {
@@ -32,7 +32,7 @@ public final class TestMembers {
             NodeAddress address = new NodeAddress("10.61.7." + number, 5222);
             peers.add(new ClusterStatus.Peer(member, names.apply(number), address, address, true, true, Duration.ZERO));
         }
-        ClusterStatus status = new ClusterStatus(self, true, Role.FOLLOWER, 4, self, null, null, 9, peers);
+        ClusterStatus status = new ClusterStatus(self, true, NodeRole.FOLLOWER, 4, self, null, null, 9, peers);
         return (Cluster) Proxy.newProxyInstance(
                 TestMembers.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},

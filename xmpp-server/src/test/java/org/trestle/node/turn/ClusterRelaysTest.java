@@ -33,8 +33,8 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -429,7 +429,7 @@ final class ClusterRelaysTest {
                     .map(node -> new ClusterStatus.Peer(
                             node, node.value(), address, address, true, !down.contains(node), Duration.ZERO))
                     .toList();
-            return new ClusterStatus(SELF, true, Role.FOLLOWER, 1, SECOND, null, null, 1, peers);
+            return new ClusterStatus(SELF, true, NodeRole.FOLLOWER, 1, SECOND, null, null, 1, peers);
         }
 
         @Override

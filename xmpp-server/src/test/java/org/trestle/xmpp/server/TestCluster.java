@@ -44,8 +44,8 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.Role;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
@@ -553,7 +553,8 @@ final class TestCluster implements AutoCloseable {
                             !node.dead,
                             node.silence))
                     .toList();
-            return new ClusterStatus(id, true, leads ? Role.LEADER : Role.FOLLOWER, 1, id, null, null, 0, peers);
+            return new ClusterStatus(
+                    id, true, leads ? NodeRole.LEADER : NodeRole.FOLLOWER, 1, id, null, null, 0, peers);
         }
 
         @Override

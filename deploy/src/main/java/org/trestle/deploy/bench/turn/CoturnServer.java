@@ -68,12 +68,13 @@ final class CoturnServer implements TurnBenchmarkServer {
     public void start() throws IOException {
         Files.createDirectories(directory);
         process.start(
-                CpuAffinity.first(command(KeyFiles.in(directory)).toArray(String[]::new)), directory.resolve("log"));
+                CpuAffinity.first(command(BenchmarkCertificate.in(directory)).toArray(String[]::new)),
+                directory.resolve("log"));
         process.awaitPort(plain());
     }
 
     /** Returns the command line. */
-    List<String> command(KeyFiles keys) {
+    List<String> command(BenchmarkCertificate keys) {
         List<String> words = new ArrayList<>(List.of(
                 program.toString(),
                 "-n",

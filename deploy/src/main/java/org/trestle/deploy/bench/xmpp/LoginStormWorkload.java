@@ -80,7 +80,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
     /** Logs in all users and returns the server's resource usage when the last presence has arrived. */
     private static ResourceUsage storm(XmppLoad load, XmppBenchmarkServer server, long periodMicros)
             throws IOException {
-        PresenceTracker arrivals = new PresenceTracker();
+        PresenceCounter arrivals = new PresenceCounter();
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(CONCURRENCY);
         try {
             List<CompletableFuture<Void>> logins = new ArrayList<>();
@@ -99,7 +99,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    private static void login(XmppLoad load, XmppBenchmarkServer server, int number, PresenceTracker arrivals) {
+    private static void login(XmppLoad load, XmppBenchmarkServer server, int number, PresenceCounter arrivals) {
         try {
             LoadStream stream = load.login(server.clients(), ClientTransport.PLAIN, RosterAccounts.name(number), "s");
             String roster = stream.request(RosterAccounts.ROSTER, "</iq>");

@@ -78,7 +78,7 @@ final class CoturnFinderTest {
 
     @Test
     void removedOptionsAreNotPassed() throws Exception {
-        KeyFiles keys = new KeyFiles(directory.resolve("cert"), directory.resolve("key"));
+        BenchmarkCertificate keys = new BenchmarkCertificate(directory.resolve("cert"), directory.resolve("key"));
         CoturnServer old = new CoturnServer(program("a", "4.6.1", OLD_OPTIONS), "old", directory);
         CoturnServer newest = new CoturnServer(program("b", "4.17.2", NEW_OPTIONS), "new", directory);
         assertTrue(old.command(keys).containsAll(List.of("--no-dtls", "--no-cli")));

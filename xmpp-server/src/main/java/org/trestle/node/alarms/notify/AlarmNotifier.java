@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -184,7 +184,7 @@ public final class AlarmNotifier implements AutoCloseable {
         ClusterStatus status = cluster.status();
         boolean there =
                 status.peers().stream().anyMatch(peer -> peer.id().value().equals(owner) && peer.up());
-        return owner.equals(cluster.self().value()) || (!there && status.role() == Role.LEADER);
+        return owner.equals(cluster.self().value()) || (!there && status.role() == NodeRole.LEADER);
     }
 
     private void commit(Change change, AlarmNotification notice) {

@@ -20,7 +20,7 @@ import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.console.ApiCommandCall;
-import org.trestle.node.console.Check;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
@@ -143,7 +143,7 @@ public final class CommandRoute implements JsonRoute {
     private static HttpResponseStatus status(int exit) {
         return switch (exit) {
             case 0 -> HttpResponseStatus.OK;
-            case Check.EXIT_NOT_SERVING -> HttpResponseStatus.SERVICE_UNAVAILABLE;
+            case CheckResult.EXIT_NOT_SERVING -> HttpResponseStatus.SERVICE_UNAVAILABLE;
             default -> HttpResponseStatus.CONFLICT;
         };
     }

@@ -11,7 +11,7 @@ import org.trestle.auth.accounts.LastSeen;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
@@ -104,7 +104,7 @@ final class LastActivityRecorder implements Directory.Listener {
         if (waiting.isEmpty() || !site.cluster().serving()) {
             return;
         }
-        boolean leads = site.cluster().status().role() == Role.LEADER;
+        boolean leads = site.cluster().status().role() == NodeRole.LEADER;
         Map<String, Update> batch = new ConcurrentHashMap<>();
         Change.Builder change = Change.of();
         for (String account : List.copyOf(waiting.keySet())) {

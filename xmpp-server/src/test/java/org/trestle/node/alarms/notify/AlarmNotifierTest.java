@@ -27,7 +27,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.alarms.Alarm;
@@ -167,7 +167,7 @@ final class AlarmNotifierTest {
         NodeAddress address = new NodeAddress("10.61.7.1", 5222);
         ClusterStatus.Peer first = new ClusterStatus.Peer(
                 new NodeId("1f00000000000001"), "xmpp1", address, address, true, true, Duration.ZERO);
-        ClusterStatus status = new ClusterStatus(self, true, Role.LEADER, 1, self, null, null, 1, List.of(first));
+        ClusterStatus status = new ClusterStatus(self, true, NodeRole.LEADER, 1, self, null, null, 1, List.of(first));
         return (Cluster) Proxy.newProxyInstance(
                 AlarmNotifierTest.class.getClassLoader(),
                 new Class<?>[] {Cluster.class},

@@ -25,7 +25,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.Role;
+import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.web.TestHttpServer;
@@ -84,7 +84,7 @@ final class JoinRouteTest {
         return new ClusterStatus(
                 FIRST,
                 true,
-                Role.LEADER,
+                NodeRole.LEADER,
                 1,
                 FIRST,
                 null,

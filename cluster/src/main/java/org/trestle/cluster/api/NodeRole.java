@@ -1,7 +1,7 @@
 package org.trestle.cluster.api;
 
 /** A node's role in its cluster, as shown to the operator. */
-public enum Role {
+public enum NodeRole {
     LEADER,
     FOLLOWER,
     /** The node knows no leader at the moment, but its lease is still valid. */

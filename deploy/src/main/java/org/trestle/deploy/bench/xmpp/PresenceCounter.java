@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
  * Tracks which users have received the presence of which contacts, counting each pair once. Updated on the load
  * generator's thread.
  */
-final class PresenceTracker {
+final class PresenceCounter {
     private final BitSet seen = new BitSet(RosterAccounts.COUNT * RosterAccounts.COUNT);
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
     private volatile int missing = RosterAccounts.COUNT * RosterAccounts.CONTACTS;

@@ -8,10 +8,11 @@ import org.trestle.deploy.bench.ServerProcess;
 /**
  * A P-256 key and certificate like those that the relay generates, so that no server benefits from a cheaper key type.
  */
-record KeyFiles(Path key, Path certificate) {
+record BenchmarkCertificate(Path key, Path certificate) {
 
-    static KeyFiles in(Path directory) throws IOException {
-        KeyFiles keys = new KeyFiles(directory.resolve("key.pem"), directory.resolve("certificate.pem"));
+    static BenchmarkCertificate in(Path directory) throws IOException {
+        BenchmarkCertificate keys =
+                new BenchmarkCertificate(directory.resolve("key.pem"), directory.resolve("certificate.pem"));
         if (!Files.exists(keys.certificate)) {
             ServerProcess.outputOrEmpty(
                     "openssl",

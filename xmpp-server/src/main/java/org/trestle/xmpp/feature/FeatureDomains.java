@@ -9,7 +9,7 @@ import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** The domains that features serve. Read-only after installation. */
-final class ServedDomains implements DomainService {
+final class FeatureDomains implements DomainService {
     private final List<DomainService> services = new ArrayList<>();
 
     void add(DomainService service) {

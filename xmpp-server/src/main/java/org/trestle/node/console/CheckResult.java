@@ -5,7 +5,7 @@ import java.util.stream.Collectors;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The outcome of one step or health check. */
-public record Check(boolean success, String message) {
+public record CheckResult(boolean success, String message) {
     /**
      * The option that makes the exit code report whether the node is serving. Without it the exit code is 0, which
      * existing scripts expect.
@@ -15,13 +15,13 @@ public record Check(boolean success, String message) {
     /** The exit code with {@link #OPTION} when the node is not serving. */
     public static final int EXIT_NOT_SERVING = 2;
 
-    private static final Fields<Check> CHECK_FIELDS = Fields.<Check>of()
-            .with("success", Schema.FLAG, Check::success)
-            .with("message", Schema.TEXT, Check::message);
+    private static final Fields<CheckResult> CHECK_FIELDS = Fields.<CheckResult>of()
+            .with("success", Schema.FLAG, CheckResult::success)
+            .with("message", Schema.TEXT, CheckResult::message);
 
     /** The output of a list of checks. The command fails if any check failed. */
-    public static final Fields<List<Check>> FIELDS = Fields.<List<Check>>of()
-            .with("success", Schema.FLAG, Check::allPassed)
+    public static final Fields<List<CheckResult>> FIELDS = Fields.<List<CheckResult>>of()
+            .with("success", Schema.FLAG, CheckResult::allPassed)
             .with("checks", Schema.list(CHECK_FIELDS), checks -> checks)
             .withText(checks -> checks.stream()
                     .map(check ->
@@ -29,7 +29,7 @@ public record Check(boolean success, String message) {
                     .collect(Collectors.joining()))
             .exit(checks -> allPassed(checks) ? 0 : 1);
 
-    private static boolean allPassed(List<Check> checks) {
-        return checks.stream().allMatch(Check::success);
+    private static boolean allPassed(List<CheckResult> checks) {
+        return checks.stream().allMatch(CheckResult::success);
     }
 }

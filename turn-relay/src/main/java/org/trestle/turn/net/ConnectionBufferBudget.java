@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Limits the unread output and incomplete input of the TCP and TLS connections of one loop. When the loop's share is exceeded, it
  * closes the connections without an allocation first, and the largest among equals. Confined to the loop, except {@link #used}.
  */
-final class StreamBuffers {
+final class ConnectionBufferBudget {
     /** A connection that holds no more than this is not tracked. */
     private static final int FREE_BYTES = 4096;
 
@@ -33,7 +33,7 @@ final class StreamBuffers {
     private final Set<Tracker> tracked = new HashSet<>();
     private final AtomicLong used = new AtomicLong();
 
-    StreamBuffers(long limit, int writeBufferBytes, NetCounters counters) {
+    ConnectionBufferBudget(long limit, int writeBufferBytes, NetCounters counters) {
         this.limit = limit;
         this.maxUnreadBytes = (long) writeBufferBytes + MAX_OVERSHOOT_BYTES;
         this.counters = counters;
@@ -98,7 +98,7 @@ final class StreamBuffers {
         /** Measures the connection to a peer in the same budget. */
         void watchPeer(Channel peer) {
             if (peer.eventLoop().inEventLoop()) {
-                StreamBuffers.this.watch(peer);
+                ConnectionBufferBudget.this.watch(peer);
             }
         }
 
