@@ -68,7 +68,7 @@ public final class AlarmCommands implements Capability {
         return List.of(CommandDefinition.readOnly(
                 "xmpp alarms",
                 "",
-                "shows what is wrong now, on all nodes, and what to do",
+                "shows the active alarms of all nodes, with their remedies",
                 ALARMS,
                 (commands, request) -> commands.alarms.now()));
     }

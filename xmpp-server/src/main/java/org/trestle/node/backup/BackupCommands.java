@@ -64,20 +64,20 @@ public final class BackupCommands implements Capability {
                 CommandDefinition.change(
                         "backup snapshot",
                         "<name> [--password-file FILE] [--force]",
-                        "writes the whole cluster into one sealed file, <name>.bak",
+                        "writes a backup of the whole cluster to the encrypted file <name>.bak",
                         FileResult.FIELDS,
                         BackupCommands::snapshot),
                 checkDefinition(),
                 CommandDefinition.change(
                         "backup rollback",
                         "<backup-file> [--password-file FILE] [--force]",
-                        "takes the running cluster back to a backup; without --force it says what that means",
+                        "rolls the running cluster back to a backup; without --force it only shows what would change",
                         FileResult.FIELDS,
                         BackupCommands::rollback),
                 CommandDefinition.change(
                         "backup restore",
                         "<backup-file> [<address>] [<token>] [--as NODE] [--password-file FILE] [--drop-data]",
-                        "makes a new cluster of a backup; with an address and a token, this node joins it",
+                        "restores a backup as a new cluster; with an address and a token, this node joins that cluster",
                         RestoreResult.FIELDS,
                         BackupCommands::restore));
     }
@@ -107,7 +107,7 @@ public final class BackupCommands implements Capability {
         return CommandDefinition.readOnly(
                 "backup check",
                 "<backup-file> [--password-file FILE]",
-                "reads a backup to its end, and says what is in it; changes nothing",
+                "verifies a backup and shows its contents",
                 BackupCheckResult.FIELDS,
                 (commands, request) -> checkFile(request));
     }

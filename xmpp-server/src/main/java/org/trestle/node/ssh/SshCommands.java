@@ -72,28 +72,28 @@ public final class SshCommands implements Capability {
                 CommandDefinition.readOnly(
                         "user ssh",
                         "",
-                        "shows whether SSH is served, the key that clients know this node by, and who may log in",
+                        "shows whether SSH is running, this node's host key, and who may log in",
                         STATUS,
                         SshCommands::show),
                 CommandDefinition.change(
                         "user ssh enable",
                         "<name>",
-                        "lets an account without XMPP log in with SSH, on all nodes",
+                        "allows an operator account to log in with SSH on all nodes",
                         (commands, request) -> commands.setAccess(request, true)),
                 CommandDefinition.change(
                         "user ssh disable",
                         "<name>",
-                        "lets it log in no longer, and forgets its keys",
+                        "revokes SSH access from an operator account and removes its keys",
                         (commands, request) -> commands.setAccess(request, false)),
                 CommandDefinition.change(
                         "user key add",
                         "<name> <key-file>…",
-                        "lets it log in with SSH by a public key: a file, or the key itself",
+                        "adds an SSH public key to an operator account, from a file or as text",
                         SshCommands::add),
                 CommandDefinition.change(
-                        "user key del", "<name> <fingerprint>", "takes a public key back", SshCommands::del),
+                        "user key del", "<name> <fingerprint>", "removes an SSH public key from an operator account", SshCommands::del),
                 CommandDefinition.readOnly(
-                        "user key list", "<name>", "lists its public keys", KEYS, SshCommands::list));
+                        "user key list", "<name>", "lists the SSH public keys of an operator account", KEYS, SshCommands::list));
     }
 
     private SshStatus show(Request request) throws ConsoleException {

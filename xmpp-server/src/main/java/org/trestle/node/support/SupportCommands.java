@@ -93,7 +93,7 @@ public final class SupportCommands implements Capability {
         return List.of(CommandDefinition.change(
                 "support bundle",
                 "[<name>] [--force]",
-                "writes what all nodes know of themselves into one file, for whoever helps; it has no secret",
+                "writes the diagnostics of all nodes to one file for support, without secrets",
                 FileResult.FIELDS,
                 SupportCommands::bundle));
     }

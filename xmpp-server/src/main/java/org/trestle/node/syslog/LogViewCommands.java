@@ -54,7 +54,7 @@ final class LogViewCommands {
                 CommandDefinition.readOnly(
                         "syslog search",
                         "<text>…",
-                        "shows the lines of this node's log that have this in them",
+                        "shows the lines of this node's log that contain the text",
                         LINES,
                         LogViewCommands::search),
                 CommandDefinition.readOnly(
@@ -73,7 +73,7 @@ final class LogViewCommands {
                 CommandDefinition.readOnly(
                         "syslog follow",
                         "[--for TIME]",
-                        "shows the lines of this node's log as they come, until you leave",
+                        "streams this node's log until you interrupt it",
                         FOLLOWED,
                         LogViewCommands::follow));
     }

@@ -87,25 +87,25 @@ public final class SyslogCommands implements Capability {
                 CommandDefinition.change(
                         "syslog server add",
                         "<host> [<port>] [<bundle>] [--transport TRANSPORT]",
-                        "sends this node's log there, too: by tcp, udp or tls; bundle: who has signed its certificate",
+                        "adds a syslog server for this node, over tcp, udp or tls; bundle: the CA of its certificate",
                         SyslogCommands::add),
                 CommandDefinition.change(
-                        "syslog server del", "<host> [<port>]", "takes that back", SyslogCommands::delete),
+                        "syslog server del", "<host> [<port>]", "removes a syslog server from this node", SyslogCommands::delete),
                 CommandDefinition.readOnly(
                         "syslog server list",
                         "",
-                        "shows where this node's log is sent, and whether it arrives",
+                        "lists this node's syslog servers and whether they are reachable",
                         SERVERS,
                         (commands, request) -> commands.servers()),
                 CommandDefinition.change(
                         "syslog enable",
                         "",
-                        "sends the log to these servers",
+                        "starts sending the log to the syslog servers",
                         (commands, request) -> commands.enable(true)),
                 CommandDefinition.change(
                         "syslog disable",
                         "",
-                        "sends it to none, and keeps the list",
+                        "stops sending the log, and keeps the list of servers",
                         (commands, request) -> commands.enable(false)));
     }
 

@@ -47,7 +47,7 @@ public final class NotificationCommands implements Capability {
         return List.of(CommandDefinition.change(
                 "xmpp alarms test",
                 "",
-                "sends a test message by mail and to the webhook, and says what they answered",
+                "sends a test alarm by mail and to the webhook, and shows the responses",
                 ANSWERS,
                 (commands, request) -> commands.test()));
     }
