@@ -14,12 +14,14 @@ import static org.trestle.xmpp.server.Conference.present;
 import static org.trestle.xmpp.server.Conference.until;
 import static org.trestle.xmpp.server.Conference.user;
 
+import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -307,6 +309,32 @@ final class JitsiLobbyTest {
         Element destroy = user(present(bob, LOBBY + "/" + nick(bob))).child("destroy", MUC + "#user");
         assertNotNull(destroy);
         assertEquals(null, destroy.attribute("jid"));
+    }
+
+    @Test
+    void aFailedDestructionOfTheLobbyRaisesAnAlarmAndIsRetried() throws Exception {
+        sets(field("membersonly", "true"));
+        wait(bob);
+        Element end = Element.of("destroy", MUC + "#owner").build();
+        asks(Iq.Type.SET, ROOM, Element.of("query", MUC + "#owner").child(end).build());
+        meet.cluster.settleAll();
+        Gauge failing = meet.cluster
+                .node(0)
+                .registry
+                .get(TaskMonitor.FAILING_METER)
+                .tag(TaskMonitor.TAG, "room-destruction")
+                .gauge();
+
+        meet.cluster.nodes.forEach(node -> meet.cluster.log().cut(node.id, true));
+        meet.cluster.timers.advance(Duration.ofSeconds(1));
+        meet.cluster.settleAll();
+        assertEquals(1, failing.value());
+
+        meet.cluster.nodes.forEach(node -> meet.cluster.log().cut(node.id, false));
+        meet.cluster.timers.advance(Duration.ofSeconds(3));
+        meet.cluster.settleAll();
+        assertNotNull(user(present(bob, LOBBY + "/" + nick(bob))).child("destroy", MUC + "#user"));
+        assertEquals(0, failing.value());
     }
 
     /** Meetings with the same name in different tenants have separate lobbies. */

@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
@@ -88,7 +89,13 @@ public final class MucFeature implements Feature {
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
-        rooms = new Rooms(writer, store, presenceHandler, extensions, timers);
+        rooms = new Rooms(
+                writer,
+                store,
+                presenceHandler,
+                extensions,
+                timers,
+                new TaskMonitor("room-destruction", site.registry()));
         JoinScheduler joins = new JoinScheduler(store, deliveries, timers, site.registry());
         RoomStanzaDispatcher requests =
                 new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);

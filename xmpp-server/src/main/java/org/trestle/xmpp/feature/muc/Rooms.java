@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.muc;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
@@ -42,6 +44,7 @@ public final class Rooms {
     public static final String TABLE_PREFIX = RoomStore.TABLE_PREFIX;
 
     private static final int MAX_ATTEMPTS = 20;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
     /** The outcome of a change that a service makes. */
     public enum Result {
@@ -57,18 +60,21 @@ public final class Rooms {
     private final RoomPresenceHandler presenceHandler;
     private final List<RoomExtension> extensions;
     private final Timers timers;
+    private final TaskMonitor destruction;
 
     Rooms(
             RoomWriter writer,
             RoomStore store,
             RoomPresenceHandler presenceHandler,
             List<RoomExtension> extensions,
-            Timers timers) {
+            Timers timers,
+            TaskMonitor destruction) {
         this.writer = writer;
         this.store = store;
         this.presenceHandler = presenceHandler;
         this.extensions = extensions;
         this.timers = timers;
+        this.destruction = destruction;
     }
 
     /**
@@ -220,6 +226,29 @@ public final class Rooms {
                     return known == null ? null : presenceHandler.destroy(live, known, notice);
                 },
                 1);
+    }
+
+    /**
+     * Destroys a room when no requester could be told of a failure. A failed commit raises an alarm and is retried, but a later room
+     * at the same address is left alone. May be called on the thread that applies the log.
+     */
+    public void destroyInBackground(BareJid room, String reason) {
+        String identity = identity(room);
+        if (identity != null) {
+            timers.after(Duration.ZERO, () -> destroyOrRetry(room, identity, reason));
+        }
+    }
+
+    private void destroyOrRetry(BareJid room, String identity, String reason) {
+        if (!identity.equals(identity(room))) {
+            destruction.succeeded();
+            return;
+        }
+        destruction.watch(destroy(room, reason, null)).whenComplete((destroyed, failure) -> {
+            if (failure != null) {
+                timers.after(RETRY_DELAY, () -> destroyOrRetry(room, identity, reason));
+            }
+        });
     }
 
     /** Adds the destruction of a room to a larger change. */

@@ -1,6 +1,5 @@
 package org.trestle.xmpp.feature.jitsi.breakout;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -60,9 +59,7 @@ public final class BreakoutService implements JitsiService {
     /** Destroys the breakout rooms of a meeting that has ended. Every node tries, and the first one succeeds. */
     private void ended(BreakoutRoomList roomList) {
         for (BareJid room : roomList.names().keySet()) {
-            meetings()
-                    .timers()
-                    .after(Duration.ZERO, () -> meetings().rooms().destroy(room, "The meeting has ended.", null));
+            meetings().rooms().destroyInBackground(room, "The meeting has ended.");
         }
     }
 

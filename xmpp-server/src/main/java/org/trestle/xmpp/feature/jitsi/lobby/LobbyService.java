@@ -51,8 +51,8 @@ public final class LobbyService implements JitsiService {
             @Override
             public void onDestroyed(BareJid room) {
                 BareJid lobby = of(room);
-                if (lobby != null && all.rooms().exists(lobby)) {
-                    all.timers().after(Duration.ZERO, () -> all.rooms().destroy(lobby, "The meeting has ended.", null));
+                if (lobby != null) {
+                    all.rooms().destroyInBackground(lobby, "The meeting has ended.");
                 }
             }
         });
