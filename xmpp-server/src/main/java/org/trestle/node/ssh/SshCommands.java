@@ -91,9 +91,16 @@ public final class SshCommands implements Capability {
                         "adds an SSH public key to an operator account, from a file or as text",
                         SshCommands::add),
                 CommandDefinition.change(
-                        "user key del", "<name> <fingerprint>", "removes an SSH public key from an operator account", SshCommands::del),
+                        "user key del",
+                        "<name> <fingerprint>",
+                        "removes an SSH public key from an operator account",
+                        SshCommands::del),
                 CommandDefinition.readOnly(
-                        "user key list", "<name>", "lists the SSH public keys of an operator account", KEYS, SshCommands::list));
+                        "user key list",
+                        "<name>",
+                        "lists the SSH public keys of an operator account",
+                        KEYS,
+                        SshCommands::list));
     }
 
     private SshStatus show(Request request) throws ConsoleException {

@@ -90,7 +90,10 @@ public final class SyslogCommands implements Capability {
                         "adds a syslog server for this node, over tcp, udp or tls; bundle: the CA of its certificate",
                         SyslogCommands::add),
                 CommandDefinition.change(
-                        "syslog server del", "<host> [<port>]", "removes a syslog server from this node", SyslogCommands::delete),
+                        "syslog server del",
+                        "<host> [<port>]",
+                        "removes a syslog server from this node",
+                        SyslogCommands::delete),
                 CommandDefinition.readOnly(
                         "syslog server list",
                         "",

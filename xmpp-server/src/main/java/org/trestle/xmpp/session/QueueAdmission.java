@@ -187,7 +187,7 @@ final class QueueAdmission {
         }
     }
 
-    /** Returns how much of the endpoint's own limits is used. */
+    /** Returns the bytes that count against the endpoint's queue limit. */
     private long queueCost() {
         long retained = Math.max(memory.backlogBytes(), memory.backlogStanzas() * minCost);
         return Math.max(retained, congestion.excess());

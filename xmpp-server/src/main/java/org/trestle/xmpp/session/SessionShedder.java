@@ -57,7 +57,7 @@ final class SessionShedder {
 
     private record Candidate(Endpoint endpoint, long bytes) {}
 
-    /** The candidates of one owner within one rank. */
+    /** The sessions of one account or address that may be shed at the same rank. */
     private static final class Owner {
         final PriorityQueue<Candidate> largestFirst = new PriorityQueue<>(
                 2, Comparator.comparingLong(Candidate::bytes).reversed());

@@ -182,7 +182,7 @@ final class OfflineDelivery implements Directory.Listener {
             deliveries.remove(session.id());
         } else {
             if (now.sent.isEmpty() && isAlone(account)) {
-                send(session, account, now); // They must precede the session's live messages.
+                send(session, account, now); // Offline messages must precede live ones.
             }
             now.busy = true;
             byte[] id = session.id().getBytes(StandardCharsets.UTF_8);

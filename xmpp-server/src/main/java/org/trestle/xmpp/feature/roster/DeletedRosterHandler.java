@@ -15,7 +15,7 @@ import org.trestle.xmpp.stanza.Presence;
 
 /**
  * Cancels the subscriptions between a deleted account and its local contacts. The account's roster is deleted in the
- * same command as the account. The leader does this immediately, and the other nodes shortly afterwards in case the
+ * same command as the account. The leader cancels them immediately, and the other nodes shortly afterwards in case the
  * leader failed. Each step is conditional, so repeating it has no effect.
  */
 final class DeletedRosterHandler {
