@@ -39,7 +39,7 @@ public final class TestMembers {
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "self" -> self;
                     case "status" -> status;
-                    case "questions" -> questions;
+                    case "rpc" -> questions;
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
     }
