@@ -13,7 +13,6 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.StanzaSource;
-import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -144,22 +143,15 @@ final class StanzaDispatcher {
     private void deliver(Endpoint endpoint, RecipientMode recipient, Envelope transit) {
         Stanza stanza = transit.stanza();
         if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, transit.hops())) {
-            overtaken(session, recipient, transit);
+            overtaken(recipient, stanza);
             return;
         }
         deliverInOrder(endpoint, recipient, transit);
     }
 
-    /**
-     * Drops or bounces an overtaken stanza. A message with a delay stamp may arrive out of order and is delivered,
-     * which includes messages rerouted from an ended session (XEP-0198).
-     */
-    private void overtaken(ClientSession session, RecipientMode recipient, Envelope transit) {
-        Stanza stanza = transit.stanza();
-        boolean isDelayed = stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null;
-        if (isDelayed) {
-            deliverInOrder(session, recipient, transit);
-        } else if (stanza instanceof Presence || recipient == RecipientMode.EACH) {
+    /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
+    private void overtaken(RecipientMode recipient, Stanza stanza) {
+        if (stanza instanceof Presence || recipient == RecipientMode.EACH) {
             meters.dropped(StanzaDropReason.OVERTAKEN);
         } else {
             bounces.bounce(stanza, StanzaBouncer.OVERTAKEN);

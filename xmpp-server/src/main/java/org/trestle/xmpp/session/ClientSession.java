@@ -294,7 +294,7 @@ public final class ClientSession extends Endpoint {
      */
     public boolean isOvertaken(Stanza stanza, int hops) {
         RebindOrderGuard guard = rebindGuard;
-        return guard != null && guard.isOvertaken(stanza.from(), hops);
+        return guard != null && guard.isOvertaken(stanza, hops);
     }
 
     // Replication and migration between nodes.

@@ -3,8 +3,9 @@ package org.trestle.xmpp.session;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Preserves stanza order (RFC 6120 10.1) for a session that has rebound a full JID from another node. Stanzas in flight
@@ -31,12 +32,14 @@ final class RebindOrderGuard {
 
     /**
      * Returns whether a stanza has been overtaken. A stanza with more hops is older than one with fewer hops from the
-     * same sender.
+     * same sender. A message with a delay stamp, such as one rerouted from an ended session (XEP-0198), may arrive out of order. It is
+     * never overtaken, and it overtakes nothing, because it is older than its hop count suggests.
      *
      * @param hops the router's hop count, which is at most 1 for a stanza sent directly to this session
      */
-    boolean isOvertaken(@Nullable Jid from, int hops) {
-        if (from == null) {
+    boolean isOvertaken(Stanza stanza, int hops) {
+        Jid from = stanza.from();
+        if (from == null || (stanza instanceof Message && stanza.child("delay", "urn:xmpp:delay") != null)) {
             return false;
         }
         int path = Math.max(1, hops);
