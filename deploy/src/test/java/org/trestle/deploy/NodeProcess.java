@@ -3,6 +3,9 @@ package org.trestle.deploy;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -184,6 +188,25 @@ final class NodeProcess {
             AdminSocket.Answer answer = tryCommand("xmpp", "cluster", "status");
             return answer != null && answer.succeeded();
         });
+    }
+
+    /** Returns whether the client and component ports are open. It reads the socket tables instead of connecting. */
+    boolean listens() {
+        try {
+            Path tables = Path.of("/proc", Long.toString(pid()), "net");
+            String sockets = Files.readString(tables.resolve("tcp"))
+                    + (Files.exists(tables.resolve("tcp6")) ? Files.readString(tables.resolve("tcp6")) : "");
+            int host = ByteBuffer.wrap(InetAddress.getByName(address).getAddress())
+                    .order(ByteOrder.nativeOrder())
+                    .getInt();
+            // A listening socket has no remote address, and the state 0A.
+            return IntStream.of(clientPort(), componentPort())
+                    .allMatch(port -> Pattern.compile("%08X:%04X 0+:0000 0A".formatted(host, port))
+                            .matcher(sockets)
+                            .find());
+        } catch (IOException ended) {
+            return false;
+        }
     }
 
     boolean alive() {

@@ -19,6 +19,7 @@ final class TestCluster implements AutoCloseable {
     static final String DOMAIN = "trestle.test";
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
+    private static final Duration PORT_DELAY = Duration.ofSeconds(10);
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
     private static final Pattern SECRET = Pattern.compile("Secret *: *(\\S+)");
     private static final Pattern PEER = Pattern.compile("(?m)^\\S+:\\d+( \\(Leader\\))?$");
@@ -91,6 +92,9 @@ final class TestCluster implements AutoCloseable {
                         && status.contains("(Leader)")
                         && peers(status).size() == 3;
             });
+            // A node opens its XMPP ports a moment after it has a quorum again. One that is draining keeps them closed.
+            long deadline = System.nanoTime() + PORT_DELAY.toNanos();
+            Await.untilTrue(LIMIT, () -> node + " listens", () -> node.listens() || System.nanoTime() > deadline);
         }
     }
 
