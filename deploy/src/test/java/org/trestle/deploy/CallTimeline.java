@@ -27,7 +27,7 @@ record CallTimeline(CallRecord record) {
     Picture draw(List<Kill> kills) {
         List<Picture.Shape> shapes = new ArrayList<>();
         shapes.add(new Picture.Bar(LEFT, 12, 3, 12, RESUMED));
-        shapes.add(words(LEFT + 8, 22, "the session goes on with another node"));
+        shapes.add(words(LEFT + 8, 22, "the session resumes on another node"));
         shapes.add(new Picture.Bar(LEFT + 280, 12, 3, 12, RELAY));
         shapes.add(words(LEFT + 288, 22, "another relay is taken"));
         int top = TOP;

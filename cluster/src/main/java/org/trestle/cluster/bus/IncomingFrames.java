@@ -17,7 +17,7 @@ import org.trestle.cluster.time.Timers;
 /**
  * Receives the frames from one node. Each frame is delivered once and in order, whichever connection it arrives on.
  * Acknowledgements are batched and sent every {@link #ACK_INTERVAL}, after a large amount of data, or immediately for an
- * urgent frame. Slightly later the sender is told that the frames were {@linkplain FrameHeader#PASSED passed on}. Thread-safe.
+ * urgent frame. Slightly later it notifies the sender that they were {@linkplain FrameHeader#PASSED passed on}. Thread-safe.
  */
 final class IncomingFrames {
     static final Duration ACK_INTERVAL = Duration.ofMillis(50);

@@ -22,6 +22,7 @@ import org.trestle.cluster.api.Tables;
  * alike. No standby is chosen while any member is below {@link FeatureLevel#STANDBY}.
  */
 public final class StandbySelector implements StandbyAssignment {
+    /** The key prefix of standby records. It is part of the released storage format and must not change. */
     private static final String PREFIX = "heir/";
 
     private final ClusterState state;

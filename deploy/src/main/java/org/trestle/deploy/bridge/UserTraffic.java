@@ -219,7 +219,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
 
     @Override
     public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
-        journal.accept(person.name() + (resumed ? " goes on with " : " has logged in at ") + BridgeTraffic.text(node));
+        journal.accept(person.name() + (resumed ? " resumed at " : " has logged in at ") + BridgeTraffic.text(node));
         if (!resumed) {
             newLogins.incrementAndGet();
         }
