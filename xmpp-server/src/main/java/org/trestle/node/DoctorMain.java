@@ -15,7 +15,7 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
-import org.trestle.node.doctor.DoctorReport;
+import org.trestle.node.diagnostics.doctor.DoctorReport;
 import org.trestle.node.shell.ConsoleClient;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.http.HttpLimits;
-import org.trestle.node.alarms.AlarmCollector;
+import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.node.web.api.CommandRoute;

@@ -2,8 +2,8 @@ package org.trestle.node.drain;
 
 import java.util.List;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.AlarmTracker;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.xmpp.session.DrainingNodes;
 
 /** Raises an alarm for each draining node. A drain is intentional, but easily forgotten. */

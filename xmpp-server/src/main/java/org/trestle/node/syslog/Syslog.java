@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.AlarmTracker;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerIdentity;
-import org.trestle.node.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;

@@ -2,10 +2,10 @@ package org.trestle.node.web.v1;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import org.trestle.net.http.HttpAnswer;
-import org.trestle.node.alarms.Alarm;
-import org.trestle.node.alarms.AlarmCollector;
-import org.trestle.node.alarms.AlarmCollector.ReportedAlarm;
-import org.trestle.node.alarms.AlarmTracker.ActiveAlarm;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmCollector;
+import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.xml.Element;

@@ -1,0 +1,121 @@
+package org.trestle.node.diagnostics.alarms;
+
+import java.util.List;
+import java.util.Set;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DurationText;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** The {@code xmpp alarms} command. */
+public final class AlarmCommands implements Capability {
+    private static final Fields<ReportedAlarm> ALARM = Fields.<ReportedAlarm>of()
+            .with("id", Schema.TEXT, seen -> seen.active().id())
+            .with("type", Schema.TEXT, seen -> seen.active().alarm().type())
+            .with("about", Schema.TEXT, seen -> seen.active().alarm().about())
+            .with(
+                    "activeTimeSeconds",
+                    Schema.NUMBER,
+                    seen -> seen.active().age().toSeconds())
+            .with("failureReason", Schema.TEXT, seen -> seen.active().alarm().reason())
+            .with("words", Schema.TEXT, ReportedAlarm::description)
+            .with("cure", Schema.TEXT, seen -> seen.active().alarm().remedy())
+            .optional("node", Schema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node());
+
+    private static final Fields<List<ReportedAlarm>> ALARMS =
+            Fields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
+
+    /** For this node, the doctor's own checks report these conditions and also determine their impact. */
+    private static final Set<String> COVERED_BY_DOCTOR = Set.of(
+            Alarm.CERTIFICATE_REFUSED,
+            Alarm.DISK_FULL,
+            Alarm.DESCRIPTORS_USED,
+            Alarm.CLOCK_OFF,
+            Alarm.XMPP_DISABLED,
+            Alarm.RELAY_STOPPED);
+
+    private final AlarmCollector alarms;
+
+    public AlarmCommands(AlarmCollector alarms) {
+        this.alarms = alarms;
+    }
+
+    private static String line(ReportedAlarm seen) {
+        return TerminalEscaper.of(seen.description()) + " (for "
+                + DurationText.format(seen.active().age()) + ")\n  "
+                + TerminalEscaper.of(seen.active().alarm().remedy());
+    }
+
+    @Override
+    public String name() {
+        return "alarms";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<AlarmCommands, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "xmpp alarms",
+                "",
+                "shows the active alarms of all nodes, with their remedies",
+                ALARMS,
+                (commands, request) -> commands.alarms.now()));
+    }
+
+    @Override
+    public List<Finding> findings() throws ConsoleException {
+        return alarms.now().stream()
+                .filter(seen -> !seen.node().isEmpty()
+                        || !COVERED_BY_DOCTOR.contains(seen.active().alarm().type()))
+                .map(AlarmCommands::finding)
+                .toList();
+    }
+
+    private static Finding finding(ReportedAlarm seen) {
+        Alarm alarm = seen.active().alarm();
+        String words = seen.description() + " (for "
+                + DurationText.format(seen.active().age()) + ")";
+        return switch (alarm.type()) {
+            case Alarm.QUORUM_LOST ->
+                new Finding(
+                        Layer.CLUSTER,
+                        seen.node().isEmpty() ? Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES) : Set.of(),
+                        words,
+                        alarm.remedy());
+            case Alarm.PEER_MISSING, Alarm.PEER_DOUBLE, Alarm.PEER_DRAINING ->
+                new Finding(Layer.CLUSTER, Set.of(), words, alarm.remedy());
+            case Alarm.BRIDGE_REFUSED ->
+                new Finding(Layer.LOGIN, Set.of(ServerFunction.BRIDGES), words, alarm.remedy());
+            case Alarm.CERTIFICATE_ENDING,
+                    Alarm.CERTIFICATE_NAME_MISSING,
+                    Alarm.CERTIFICATE_NOT_RENEWED,
+                    Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), words, alarm.remedy());
+            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED ->
+                new Finding(Layer.SERVICE, Set.of(), words, alarm.remedy());
+            case Alarm.DISK_FULL, Alarm.DESCRIPTORS_USED, Alarm.CLOCK_OFF, Alarm.BUDGET_EXHAUSTED, Alarm.TASK_FAILING ->
+                new Finding(Layer.MACHINE, Set.of(), words, alarm.remedy());
+            default -> new Finding(Layer.LOGIN, Set.of(), words, alarm.remedy());
+        };
+    }
+
+    @Override
+    public void start() {
+        alarms.own().begin();
+    }
+
+    @Override
+    public void close() {
+        alarms.own().close();
+    }
+}

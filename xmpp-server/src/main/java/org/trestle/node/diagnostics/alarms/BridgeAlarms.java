@@ -1,0 +1,91 @@
+package org.trestle.node.diagnostics.alarms;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Directory;
+import org.trestle.node.sessions.LoginRefusalCause;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.turn.journal.RefusalSummary;
+import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** Raises an alarm for each call bridge that this node has recently refused and that is not connected to any node. */
+public final class BridgeAlarms implements AlarmTracker.Source {
+    private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
+
+    private final CallBridges callBridges;
+    private final Supplier<List<String>> domains;
+    private final Directory directory;
+    private final Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals;
+    private final Supplier<Instant> clock;
+    private final ResolvedRefusalTracker settled;
+    private final UnknownBridgeAlarms unknownBridges = new UnknownBridgeAlarms();
+
+    /**
+     * @param domains the domains under which call bridges may connect
+     * @param refusals the refused logins on this node, newest first
+     */
+    public BridgeAlarms(
+            CallBridges callBridges,
+            Supplier<List<String>> domains,
+            Directory directory,
+            Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals,
+            ResolvedRefusalTracker settled,
+            Supplier<Instant> clock) {
+        this.callBridges = callBridges;
+        this.domains = domains;
+        this.directory = directory;
+        this.refusals = refusals;
+        this.clock = clock;
+        this.settled = settled;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        Instant since = clock.get().minus(REFUSAL_WINDOW);
+        List<RefusalSummary<LoginRefusalCause>> recent = refusals.get().stream()
+                .filter(line -> line.cause().isOfComponent() && line.last().isAfter(since))
+                .toList();
+        if (recent.isEmpty()) {
+            return List.of();
+        }
+        List<Alarm> alarms = new ArrayList<>();
+        Set<String> known = new HashSet<>();
+        for (CallBridge bridge : callBridges.list()) {
+            for (String domain : domains.get()) {
+                String jid = bridge.name() + "." + domain;
+                String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
+                known.add(shown);
+                if (directory.attachments(jid).isEmpty()) {
+                    recent.stream()
+                            .filter(line -> shown.equals(line.username())
+                                    && !UnknownBridgeAlarms.isUnknownBridge(line)
+                                    && settled.isUnresolved(line.last(), bridge.name(), jid))
+                            .findFirst()
+                            .ifPresent(line -> alarms.add(alarm(jid, line)));
+                }
+            }
+        }
+        List<RefusalSummary<LoginRefusalCause>> unknown = recent.stream()
+                .filter(line -> !known.contains(String.valueOf(line.username())) && settled.isUnresolved(line.last()))
+                .toList();
+        alarms.addAll(unknownBridges.alarms(unknown, since));
+        return alarms;
+    }
+
+    private static Alarm alarm(String jid, RefusalSummary<LoginRefusalCause> line) {
+        return new Alarm(
+                Alarm.BRIDGE_REFUSED,
+                jid,
+                "authenticationFailure",
+                "the call bridge " + jid + " at " + line.address() + " cannot connect: " + line.detail(),
+                "configure it with the secret that \"xmpp callbridge list --show-secrets\" shows");
+    }
+}

@@ -1,0 +1,66 @@
+package org.trestle.node.diagnostics.alarms;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeRole;
+
+/** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
+public final class ClusterAlarms implements AlarmTracker.Source {
+    private final Cluster cluster;
+
+    public ClusterAlarms(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        ClusterStatus status = cluster.status();
+        List<Alarm> alarms = new ArrayList<>();
+        if (status.role() == NodeRole.NO_QUORUM) {
+            alarms.add(new Alarm(
+                    Alarm.QUORUM_LOST,
+                    "",
+                    "serviceUnavailable",
+                    "this node has no quorum and refuses connections: " + status.votersUp() + " of " + status.voters()
+                            + " nodes are up",
+                    "start the nodes that are down, and check that their cluster port is reachable; "
+                            + "\"xmpp cluster status\" lists them and explains what to do if they are permanently "
+                            + "lost"));
+        }
+        for (ClusterStatus.Peer peer : status.peers()) {
+            if (!peer.up() && !peer.id().equals(status.self())) {
+                alarms.add(new Alarm(
+                        Alarm.PEER_MISSING,
+                        peer.name(),
+                        "connectFailure",
+                        "the node " + peer.name() + " (" + peer.cluster() + ") is unreachable",
+                        "start it; if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""));
+            }
+        }
+        addDuplicateMembers(status, alarms);
+        return alarms;
+    }
+
+    /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */
+    private static void addDuplicateMembers(ClusterStatus status, List<Alarm> alarms) {
+        Map<NodeAddress, ClusterStatus.Peer> byAddress = new HashMap<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            ClusterStatus.Peer other = byAddress.putIfAbsent(peer.cluster(), peer);
+            if (other != null) {
+                ClusterStatus.Peer gone = peer.up() ? other : peer;
+                alarms.add(new Alarm(
+                        Alarm.PEER_DOUBLE,
+                        gone.id().value(),
+                        "error",
+                        peer.cluster() + " is a member twice, as " + other.id() + " and " + peer.id()
+                                + ": a node that no longer exists is counted in the quorum size",
+                        "remove the stale member: \"xmpp cluster remove " + gone.id() + "\""));
+            }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package org.trestle.node.diagnostics.alarms;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Finding;
+import org.trestle.node.diagnostics.doctor.HostResources;
+
+/** Raises alarms when the host is running out of disk space or file descriptors. */
+public final class HostAlarms implements AlarmTracker.Source {
+    private final String node;
+    private final Supplier<HostResources> machine;
+
+    /** @param node the name of this node */
+    public HostAlarms(String node, Supplier<HostResources> machine) {
+        this.node = node;
+        this.machine = machine;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        HostResources now = machine.get();
+        return Stream.of(alarm(Alarm.DISK_FULL, now.disk()), alarm(Alarm.DESCRIPTORS_USED, now.descriptors()))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    private @Nullable Alarm alarm(String type, @Nullable Finding finding) {
+        return finding == null
+                ? null
+                : new Alarm(type, node, "error", node + ": " + finding.description(), finding.remedy());
+    }
+}

@@ -1,0 +1,74 @@
+package org.trestle.node.diagnostics.alarms;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.node.sessions.LoginRefusalCause;
+import org.trestle.turn.journal.RefusalSummary;
+
+/**
+ * Raises alarms for repeatedly refused components that match no configured call bridge and are probably misconfigured.
+ */
+final class UnknownBridgeAlarms {
+    /** The remedy for each cause. */
+    private static final Map<String, String> REMEDIES = Map.of(
+            "no-call-bridge",
+                    "correct the name in the call bridge's settings, or add the call bridge; \"xmpp "
+                            + "callbridge list\" shows the configured ones",
+            "unknown-domain",
+                    "correct the domain in the call bridge's settings; \"xmpp multi_domain list\" shows "
+                            + "this server's domains",
+            "tls-required",
+                    "enable TLS in the call bridge's settings, or add its network to "
+                            + "trestle.components.plain-networks");
+
+    /**
+     * The number of refusals that raises an alarm. A port scanner connects once or twice, but a call bridge keeps
+     * retrying.
+     */
+    private static final int MIN_REFUSALS = 3;
+
+    private static final int MAX_ALARMS = 5;
+
+    /** The refusal count of each component before its current series of attempts. */
+    private final Map<String, Long> before = new ConcurrentHashMap<>();
+
+    static boolean isUnknownBridge(RefusalSummary<LoginRefusalCause> line) {
+        return REMEDIES.containsKey(line.cause().code());
+    }
+
+    /**
+     * @param refusals the component refusals that last occurred after {@code since}
+     * @param since the start of the observation window
+     */
+    List<Alarm> alarms(List<RefusalSummary<LoginRefusalCause>> refusals, Instant since) {
+        List<RefusalSummary<LoginRefusalCause>> unknown =
+                refusals.stream().filter(UnknownBridgeAlarms::isUnknownBridge).toList();
+        before.keySet()
+                .retainAll(unknown.stream().map(UnknownBridgeAlarms::identity).toList());
+        return unknown.stream()
+                .filter(line -> line.count() - before(line, since) >= MIN_REFUSALS)
+                .limit(MAX_ALARMS)
+                .map(UnknownBridgeAlarms::alarm)
+                .toList();
+    }
+
+    private long before(RefusalSummary<LoginRefusalCause> line, Instant since) {
+        return line.first().isAfter(since) ? 0 : before.computeIfAbsent(identity(line), back -> line.count() - 1);
+    }
+
+    private static String identity(RefusalSummary<LoginRefusalCause> line) {
+        return line.username() == null ? line.address() : line.username() + " at " + line.address();
+    }
+
+    private static Alarm alarm(RefusalSummary<LoginRefusalCause> line) {
+        String identity = identity(line);
+        return new Alarm(
+                Alarm.COMPONENT_REFUSED,
+                identity,
+                "authenticationFailure",
+                "a call bridge cannot connect (" + identity + "): " + line.detail(),
+                REMEDIES.getOrDefault(line.cause().code(), ""));
+    }
+}

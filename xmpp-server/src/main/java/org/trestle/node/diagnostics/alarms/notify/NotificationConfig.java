@@ -1,0 +1,128 @@
+package org.trestle.node.diagnostics.alarms.notify;
+
+import jakarta.mail.internet.AddressException;
+import jakarta.mail.internet.InternetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.config.Options;
+
+/**
+ * The {@code trestle.alarms} options.
+ *
+ * @param debounce how long an alarm must stay raised, or stay cleared, before the change is reported
+ * @param perHour the maximum number of notifications per hour
+ */
+public record NotificationConfig(
+        Duration debounce,
+        int perHour,
+        @Nullable Mail mail,
+        @Nullable Webhook webhook) {
+
+    /** The encryption of the SMTP connection. */
+    public enum Security {
+        /** Implicit TLS. */
+        TLS,
+        /** Mandatory STARTTLS. */
+        STARTTLS,
+        NONE
+    }
+
+    /**
+     * @param bundle the file with the CA certificates for verifying the server, or null
+     * @param password the file with the password, or null
+     */
+    public record Mail(
+            String server,
+            int port,
+            Security security,
+            @Nullable Path bundle,
+            @Nullable String user,
+            @Nullable Path password,
+            String from,
+            List<String> to) {}
+
+    /**
+     * @param bundle the file with the CA certificates for verifying the server, or null
+     * @param secret the file with the signing secret, or null
+     */
+    public record Webhook(
+            URI url, @Nullable Path bundle, @Nullable Path secret) {}
+
+    public static NotificationConfig read(Options options) throws ConfigurationException {
+        return new NotificationConfig(
+                options.duration("trestle.alarms.gather", Duration.ofSeconds(1), Duration.ofHours(1)),
+                options.count("trestle.alarms.per-hour", 1, 1000),
+                mail(options),
+                webhook(options));
+    }
+
+    private static @Nullable Mail mail(Options options) throws ConfigurationException {
+        Security security = options.choice("trestle.alarms.mail.security", Security.class);
+        int port = options.portOr(
+                "trestle.alarms.mail.port",
+                switch (security) {
+                    case TLS -> 465;
+                    case STARTTLS -> 587;
+                    case NONE -> 25;
+                });
+        String server = options.textOrNull("trestle.alarms.mail.server");
+        Path bundle = options.pathOrNull("trestle.alarms.mail.bundle");
+        String user = options.textOrNull("trestle.alarms.mail.user");
+        Path password = options.pathOrNull("trestle.alarms.mail.password-file");
+        String from = options.textOrNull("trestle.alarms.mail.from");
+        List<String> to = options.list(
+                "trestle.alarms.mail.to",
+                "a list of email addresses, such as [\"ops@example.com\"]",
+                NotificationConfig::address);
+        if (server == null) {
+            return null;
+        }
+        if (from == null || !isAddress(from)) {
+            throw options.invalid("trestle.alarms.mail.from", "an email address, such as trestle@example.com");
+        }
+        if (to.isEmpty()) {
+            throw options.invalid("trestle.alarms.mail.to", "at least one email address");
+        }
+        if ((user == null) != (password == null)) {
+            throw options.invalid("trestle.alarms.mail.user", "set together with trestle.alarms.mail.password-file");
+        }
+        return new Mail(server, port, security, bundle, user, password, from, to);
+    }
+
+    private static String address(String text) {
+        if (!isAddress(text)) {
+            throw new IllegalArgumentException("invalid email address");
+        }
+        return text;
+    }
+
+    private static boolean isAddress(String text) {
+        try {
+            new InternetAddress(text, true).validate();
+            return text.indexOf('@') > 0 && text.chars().noneMatch(Character::isISOControl);
+        } catch (AddressException wrong) {
+            return false;
+        }
+    }
+
+    private static @Nullable Webhook webhook(Options options) throws ConfigurationException {
+        String url = options.textOrNull("trestle.alarms.webhook.url");
+        Path bundle = options.pathOrNull("trestle.alarms.webhook.bundle");
+        Path secret = options.pathOrNull("trestle.alarms.webhook.secret-file");
+        if (url == null) {
+            return null;
+        }
+        if (!url.matches("https?://[^\\s/]+(/\\S*)?")) {
+            throw options.invalid("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
+        }
+        try {
+            return new Webhook(URI.create(url), bundle, secret);
+        } catch (IllegalArgumentException wrong) {
+            throw options.invalid("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
+        }
+    }
+}

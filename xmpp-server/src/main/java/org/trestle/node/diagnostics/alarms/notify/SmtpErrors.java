@@ -1,0 +1,59 @@
+package org.trestle.node.diagnostics.alarms.notify;
+
+import jakarta.mail.AuthenticationFailedException;
+import jakarta.mail.MessagingException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import javax.net.ssl.SSLException;
+import org.trestle.net.ServerTrust;
+import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Mail;
+import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Security;
+
+/** Explains an SMTP failure and names the option that fixes it. */
+final class SmtpErrors {
+    private static final String OPTION = "trestle.alarms.mail.";
+
+    private SmtpErrors() {}
+
+    static String describe(MessagingException refused, Mail config) {
+        String certificate = ServerTrust.explanation(refused);
+        if (certificate != null) {
+            return certificate;
+        }
+        String message = String.valueOf(refused.getMessage()).strip();
+        Throwable cause = refused;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        if (cause instanceof UnknownHostException) {
+            return "the host name cannot be resolved";
+        }
+        if (cause instanceof ConnectException) {
+            return "cannot connect to the server";
+        }
+        if (cause instanceof SSLException && config.security() == Security.TLS) {
+            return "the server does not support implicit TLS (" + cause.getMessage()
+                    + "); if it supports STARTTLS, set " + OPTION + "security = starttls";
+        }
+        if (cause instanceof SocketTimeoutException && config.security() != Security.TLS) {
+            return "the server does not respond; if it requires implicit TLS, as on port 465, set " + OPTION
+                    + "security = tls";
+        }
+        if (refused instanceof AuthenticationFailedException) {
+            return "the server refuses the login: " + message + "; check " + OPTION + "user and the file named by "
+                    + OPTION + "password-file";
+        }
+        if (message.startsWith("STARTTLS is required")) {
+            return "the server does not support STARTTLS; set " + OPTION
+                    + "security = tls if it supports implicit TLS, or none to send mail unencrypted";
+        }
+        if (message.startsWith("530")) { // RFC 3207 section 4, RFC 4954 section 6
+            return message + ": set " + OPTION
+                    + (config.security() == Security.NONE
+                            ? "security = starttls"
+                            : "user and " + OPTION + "password-file");
+        }
+        return cause == refused ? message : message + ": " + cause.getMessage();
+    }
+}

@@ -1,0 +1,102 @@
+package org.trestle.node.diagnostics.doctor;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
+
+/**
+ * Checks that the owner of a data directory can read and write everything in it; a file may have been restored as root.
+ * The check may run as a different user than the node, so it examines owners and permissions. It changes nothing.
+ */
+public final class DataDirectoryCheck {
+    private final Path data;
+    private final UserPrincipal owner;
+    private final List<Path> inaccessible = new ArrayList<>();
+
+    private DataDirectoryCheck(Path data, UserPrincipal owner) {
+        this.data = data;
+        this.owner = owner;
+    }
+
+    /**
+     * Returns the owner of the directory if the current user may not read it although its permissions are correct, and
+     * null otherwise.
+     */
+    public static @Nullable String hiddenBy(Path data) throws IOException {
+        return hiddenBy(data, Files.isReadable(data) && Files.isExecutable(data));
+    }
+
+    static @Nullable String hiddenBy(Path data, boolean isOpen) throws IOException {
+        DataDirectoryCheck files = new DataDirectoryCheck(data, Files.getOwner(data));
+        files.check(data);
+        return isOpen || !files.inaccessible.isEmpty() ? null : files.owner.getName();
+    }
+
+    public static List<Finding> findings(Path data) throws IOException {
+        DataDirectoryCheck files = new DataDirectoryCheck(data, Files.getOwner(data));
+        files.walk();
+        return files.inaccessible.stream().map(files::finding).limit(1).toList();
+    }
+
+    private Finding finding(Path file) {
+        String others = inaccessible.size() == 1 ? "" : " (and " + (inaccessible.size() - 1) + " more)";
+        return new Finding(
+                Layer.MACHINE,
+                EnumSet.allOf(ServerFunction.class),
+                "the node's user " + owner.getName() + " cannot read and write " + file + others,
+                "type: chown -R " + owner.getName() + " " + data + " && chmod -R u+rwX " + data);
+    }
+
+    private void walk() throws IOException {
+        Files.walkFileTree(data, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
+                    throws IOException {
+                check(directory);
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                if (attributes.isRegularFile()) {
+                    check(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, @Nullable IOException failure) throws IOException {
+                if (Files.exists(file)) {
+                    check(file);
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+    }
+
+    private void check(Path file) throws IOException {
+        PosixFileAttributes attributes = Files.readAttributes(file, PosixFileAttributes.class);
+        Set<PosixFilePermission> allowed = attributes.permissions();
+        boolean isOpen = attributes.owner().equals(owner)
+                ? allowed.containsAll(Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE))
+                : allowed.containsAll(Set.of(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE));
+        // Root can access everything, and a node that runs as root may have been given read-only files on purpose.
+        if (!isOpen && !owner.getName().equals("root")) {
+            inaccessible.add(file);
+        }
+    }
+}

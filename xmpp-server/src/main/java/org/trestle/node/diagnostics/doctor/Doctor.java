@@ -1,0 +1,104 @@
+package org.trestle.node.diagnostics.doctor;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Failures;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Finding;
+import org.trestle.node.shell.ConsoleException;
+
+/**
+ * The command {@code xmpp doctor}. It runs the checks of all capabilities in parallel, with a timeout that suits
+ * interactive use.
+ */
+public final class Doctor implements Capability {
+    private static final Logger log = LoggerFactory.getLogger(Doctor.class);
+    private static final Duration TIMEOUT = Duration.ofMillis(4500);
+
+    private static final int THREADS = 16;
+
+    private final List<Capability> parts;
+    private final ThreadPoolExecutor threads;
+
+    /** @param parts the capabilities to check */
+    public Doctor(List<Capability> parts) {
+        this.parts = List.copyOf(parts);
+        // The queue holds the checks of two concurrent commands.
+        ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
+        threads = new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, waiting, task -> {
+            Thread made = new Thread(task, "doctor");
+            made.setDaemon(true);
+            return made;
+        });
+        threads.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public String name() {
+        return "doctor";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<Doctor, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "xmpp doctor",
+                "",
+                "checks that users, call bridges and media can connect, and names causes and remedies",
+                DoctorReport.FIELDS,
+                (doctor, request) -> doctor.diagnose()));
+    }
+
+    /** Runs the checks. Blocks for at most a few seconds. */
+    DoctorReport diagnose() throws ConsoleException {
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        Map<String, Future<List<Finding>>> checks = new LinkedHashMap<>();
+        try {
+            parts.forEach(part -> checks.put(part.name(), threads.submit(part::findings)));
+        } catch (RejectedExecutionException busy) {
+            checks.values().forEach(check -> check.cancel(true));
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
+        }
+        List<Finding> findings = new ArrayList<>();
+        List<String> unknown = new ArrayList<>();
+        checks.forEach((name, check) -> {
+            try {
+                findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
+            } catch (TimeoutException late) {
+                check.cancel(true);
+                unknown.add(name + ": the check timed out");
+            } catch (ExecutionException failed) {
+                log.warn("the check of {} failed", name, failed);
+                unknown.add(name + ": " + Failures.describe(Failures.cause(failed)));
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                unknown.add(name + ": this node is stopping");
+            }
+        });
+        return new DoctorReport(findings, unknown);
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

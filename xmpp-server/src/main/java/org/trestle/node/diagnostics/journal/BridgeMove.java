@@ -1,0 +1,53 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call bridge's active connection moved to another node, or was lost.
+ *
+ * @param change the log indexes of its connections before and after, which are the same on all nodes
+ * @param to the new node, or null if no connection was left
+ * @param away how long the call bridge had no connection
+ */
+record BridgeMove(
+        String jid,
+        String change,
+        Instant at,
+        String from,
+        @Nullable String to,
+        @Nullable Duration away) implements JournalEntry {
+    static final String KIND = "bridge";
+
+    @Override
+    public String key() {
+        return KIND + " " + jid + " " + change;
+    }
+
+    @Override
+    public JournalEntry merge(JournalEntry other) {
+        return other.at().isBefore(at) ? other : this;
+    }
+
+    /** Returns whether this entry is the reconnection that followed {@code lost}. */
+    boolean follows(BridgeMove lost) {
+        return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);
+    }
+
+    @Override
+    public List<String> row() {
+        return List.of(KIND, jid, change, at.toString(), from, JournalEntry.text(to), JournalEntry.text(away));
+    }
+
+    static BridgeMove of(List<String> row) {
+        return new BridgeMove(
+                row.get(1),
+                row.get(2),
+                Instant.parse(row.get(3)),
+                row.get(4),
+                JournalEntry.name(row.get(5)),
+                JournalEntry.millis(row.get(6)));
+    }
+}

@@ -1,0 +1,69 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Election;
+import org.trestle.cluster.api.NodeDownReason;
+
+/** Why a leader's term or a node's epoch ended. The names appear in JSON and in journal files, so they never change. */
+enum EndReason {
+    DISK_FULL("stopped because its disk was full", NodeDownReason.DISK_FULL),
+    STOPPED("shut down gracefully", NodeDownReason.STOPPED),
+    REMOVED("left the cluster, or was removed", NodeDownReason.REMOVED),
+    STOOD_STILL("paused (its host was frozen or overloaded)", NodeDownReason.STOOD_STILL),
+    CUT_OFF("lost its quorum (it was partitioned, or the other nodes were down)", NodeDownReason.CUT_OFF),
+    KILLED("was killed (its process ended without a shutdown)", NodeDownReason.KILLED),
+    SILENT("stopped responding", NodeDownReason.SILENT),
+    HANDED_OVER("transferred leadership", null),
+    LATE("kept running but did not respond in time (the node or the network was overloaded)", null);
+
+    private final String description;
+    private final @Nullable NodeDownReason ending;
+
+    EndReason(String description, @Nullable NodeDownReason ending) {
+        this.description = description;
+        this.ending = ending;
+    }
+
+    /** Returns the identifier for JSON and journal files. */
+    String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    static EndReason of(Election.StepDownReason parting) {
+        return switch (parting) {
+            case HANDED_OVER -> HANDED_OVER;
+            case STOOD_STILL -> STOOD_STILL;
+        };
+    }
+
+    /** Returns the phrase that follows the node's name in a message. */
+    String description() {
+        return description;
+    }
+
+    static EndReason of(NodeDownReason ending) {
+        return Stream.of(values())
+                .filter(reason -> reason.ending == ending)
+                .findFirst()
+                .orElse(SILENT);
+    }
+
+    /** Returns null for an empty identifier and for one that this version does not know. */
+    static @Nullable EndReason read(String id) {
+        return Stream.of(values())
+                .filter(reason -> reason.id().equals(id))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** A reason that only a later version knows is read as {@link NodeDownReason#SILENT}. */
+    static NodeDownReason ending(String id) {
+        return Stream.of(values())
+                .filter(reason -> reason.id().equals(id))
+                .flatMap(reason -> Stream.ofNullable(reason.ending))
+                .findFirst()
+                .orElse(NodeDownReason.SILENT);
+    }
+}

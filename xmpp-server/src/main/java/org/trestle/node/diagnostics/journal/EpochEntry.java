@@ -1,0 +1,91 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeDownReason;
+
+/**
+ * A period during which a node served.
+ *
+ * @param node the node's ID
+ * @param epoch the number of the epoch, which is the same on all nodes
+ * @param from null if no remaining node observed its start
+ * @param to null while the epoch continues
+ * @param why null while the epoch continues
+ */
+record EpochEntry(
+        String node,
+        String name,
+        long epoch,
+        @Nullable Instant from,
+        @Nullable Instant to,
+        @Nullable NodeDownReason why)
+        implements JournalEntry {
+    static final String KIND = "run";
+
+    /**
+     * Two reports of the same ending are at most this far apart. A later report is a different event, such as the
+     * removal of a dead node.
+     */
+    private static final Duration SAME_EVENT_WINDOW = Duration.ofMinutes(1);
+
+    @Override
+    public String key() {
+        return KIND + " " + node + " " + epoch;
+    }
+
+    @Override
+    public Instant at() {
+        return from != null ? from : to != null ? to : Instant.EPOCH;
+    }
+
+    @Override
+    public JournalEntry merge(JournalEntry entry) {
+        EpochEntry other = (EpochEntry) entry;
+        EpochEntry end = end(other);
+        Instant first = Stream.of(this, other)
+                .flatMap(run -> Stream.ofNullable(run.from))
+                .min(Instant::compareTo)
+                .orElse(null);
+        return new EpochEntry(node, name.isEmpty() ? other.name : name, epoch, first, end.to, end.why);
+    }
+
+    private EpochEntry end(EpochEntry other) {
+        if (to == null || why == null || other.to == null || other.why == null) {
+            return to == null ? other : this;
+        }
+        if (Duration.between(to, other.to).abs().compareTo(SAME_EVENT_WINDOW) > 0) {
+            return to.isBefore(other.to) ? this : other;
+        }
+        if (why != other.why) {
+            return why.compareTo(other.why) < 0 ? this : other;
+        }
+        return to.isAfter(other.to) ? this : other; // Prefer the node that heard from it last.
+    }
+
+    @Override
+    public List<String> row() {
+        return List.of(
+                KIND,
+                node,
+                name,
+                Long.toString(epoch),
+                JournalEntry.text(from),
+                JournalEntry.text(to),
+                why == null ? "" : EndReason.of(why).id());
+    }
+
+    static EpochEntry of(List<String> row) {
+        Instant to = JournalEntry.moment(row.get(5));
+        return new EpochEntry(
+                row.get(1),
+                row.get(2),
+                Long.parseLong(row.get(3)),
+                JournalEntry.moment(row.get(4)),
+                to,
+                to == null ? null : EndReason.ending(row.get(6)));
+    }
+}

@@ -1,0 +1,146 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.Election;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Records the events that this node observes. After a start or a partition, a node replays many old events. It records
+ * events only while it serves, because only then does it observe them as they happen.
+ */
+final class JournalRecorder implements ClusterListener, Directory.Listener {
+    private final Cluster cluster;
+    private final Function<NodeId, String> names;
+    private final Timers timers;
+    private final Consumer<JournalEntry> journal;
+    private final Map<String, BridgeLocation> locations = new ConcurrentHashMap<>();
+    private volatile @Nullable EpochEntry own;
+    private volatile boolean begun;
+
+    /**
+     * The node that has, or last had, a call bridge's active connection.
+     *
+     * @param gone when the call bridge lost its last connection, or null
+     * @param lost whether that happened because its node was lost
+     */
+    private record BridgeLocation(
+            Attachment connection, String node, @Nullable Instant gone, boolean lost) {}
+
+    JournalRecorder(Cluster cluster, Function<NodeId, String> names, Timers timers, Consumer<JournalEntry> journal) {
+        this.cluster = cluster;
+        this.names = names;
+        this.timers = timers;
+        this.journal = journal;
+    }
+
+    @Override
+    public void elected(Election election) {
+        NodeId before = election.before();
+        Election.StepDownReason parting = election.stepDownReason();
+        journal.accept(new TermEntry(
+                election.term(),
+                election.leader().value(),
+                names.apply(election.leader()),
+                election.at(),
+                before == null ? null : names.apply(before),
+                election.gap(),
+                parting == null ? null : EndReason.of(parting)));
+    }
+
+    @Override
+    public void nodeUp(NodeId node, String name, long epoch) {
+        EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
+        if (node.equals(cluster.self())) {
+            own = run; // The node starts serving once it has applied this entry; earlier entries are history.
+        }
+        if (begun && cluster.serving()) {
+            journal.accept(run);
+        }
+    }
+
+    /** Starts recording. The notifications up to now described the initial state. */
+    void begin() {
+        begun = true;
+    }
+
+    void serving(boolean now) {
+        EpochEntry run = own;
+        if (now && run != null) {
+            journal.accept(run);
+        }
+    }
+
+    /** Records that this node is shutting down gracefully. */
+    void stopping() {
+        EpochEntry run = own;
+        if (run != null && cluster.serving()) {
+            journal.accept(new EpochEntry(
+                    run.node(), run.name(), run.epoch(), run.from(), timers.now(), NodeDownReason.STOPPED));
+        }
+    }
+
+    @Override
+    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason why, Duration ago) {
+        if (cluster.serving() || node.equals(cluster.self())) {
+            journal.accept(
+                    new EpochEntry(node.value(), name, epoch, null, timers.now().minus(ago), why));
+        }
+    }
+
+    @Override
+    public void attached(Attachment attachment) {
+        updateLocation(attachment.domain(), false);
+    }
+
+    @Override
+    public void detached(Attachment attachment, Directory.Cause cause) {
+        updateLocation(attachment.domain(), cause == Directory.Cause.NODE_LOST);
+    }
+
+    private void updateLocation(String jid, boolean lost) {
+        Attachment now = cluster.directory().active(jid);
+        BridgeLocation before = locations.get(jid);
+        if (now == null) {
+            if (before != null && before.gone() == null) {
+                locations.put(jid, new BridgeLocation(before.connection(), before.node(), timers.now(), lost));
+                if (lost) {
+                    recordMove(jid, before, null);
+                }
+            }
+        } else if (before == null || before.connection().index() != now.index()) {
+            BridgeLocation place = new BridgeLocation(now, names.apply(now.node()), null, false);
+            locations.put(jid, place);
+            if (before != null && (before.lost() || !before.connection().node().equals(now.node()))) {
+                recordMove(jid, before, place);
+            }
+        }
+    }
+
+    private void recordMove(String jid, BridgeLocation before, @Nullable BridgeLocation after) {
+        if (!cluster.serving()) {
+            return;
+        }
+        Instant now = timers.now();
+        Instant gone = before.gone();
+        journal.accept(new BridgeMove(
+                jid,
+                before.connection().index() + ">"
+                        + (after == null ? "" : after.connection().index()),
+                now,
+                before.node(),
+                after == null ? null : after.node(),
+                after == null || gone == null ? null : Duration.between(gone, now)));
+    }
+}

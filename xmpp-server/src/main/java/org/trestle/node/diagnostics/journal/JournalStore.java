@@ -1,0 +1,88 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.NodeId;
+
+/**
+ * The journal entries that this node knows, without duplicates. The oldest entries of a kind are evicted when that kind
+ * exceeds its limit. Thread-safe.
+ */
+final class JournalStore {
+    /** The limit for leader terms and for node epochs. With one election per minute it is reached in a working day. */
+    static final int MAX_ENTRIES = 500;
+
+    static final int MAX_MOVES = 2000;
+
+    private static final int SLACK = 50;
+
+    private final Map<String, JournalEntry> entries = new HashMap<>();
+
+    /** Adds or merges an entry, and returns whether anything changed. */
+    boolean add(JournalEntry entry) {
+        synchronized (entries) {
+            JournalEntry before = entries.get(entry.key());
+            JournalEntry now = before == null ? entry : before.merge(entry);
+            if (now.equals(before)) {
+                return false;
+            }
+            entries.put(now.key(), now);
+            if (before == null) {
+                limit(TermEntry.class, MAX_ENTRIES);
+                limit(EpochEntry.class, MAX_ENTRIES);
+                limit(BridgeMove.class, MAX_MOVES);
+            }
+            return true;
+        }
+    }
+
+    private void limit(Class<? extends JournalEntry> kind, int max) {
+        if (entries.size() <= max
+                || entries.values().stream().filter(kind::isInstance).count() <= max + SLACK) {
+            return;
+        }
+        List<JournalEntry> old = entries.values().stream()
+                .filter(kind::isInstance)
+                .sorted(Comparator.comparing(JournalEntry::at).reversed())
+                .skip(max)
+                .toList();
+        old.forEach(entry -> entries.remove(entry.key()));
+    }
+
+    /** Returns whether the node has served before under its present node ID. */
+    boolean knows(NodeId node) {
+        return all().stream()
+                .anyMatch(entry -> entry instanceof EpochEntry run && run.node().equals(node.value()));
+    }
+
+    void clear() {
+        synchronized (entries) {
+            entries.clear();
+        }
+    }
+
+    /** Returns all entries, the oldest first. */
+    List<JournalEntry> all() {
+        synchronized (entries) {
+            return entries.values().stream()
+                    .sorted(Comparator.comparing(JournalEntry::at).thenComparing(JournalEntry::key))
+                    .toList();
+        }
+    }
+
+    List<List<String>> rows() {
+        return all().stream().map(JournalEntry::row).toList();
+    }
+
+    /** Adds encoded entries, and returns whether anything changed. */
+    boolean add(List<List<String>> rows) {
+        return rows.stream()
+                        .flatMap(row -> Stream.ofNullable(JournalEntry.of(row)))
+                        .filter(this::add)
+                        .count()
+                > 0;
+    }
+}

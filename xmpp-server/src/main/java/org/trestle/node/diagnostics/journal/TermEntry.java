@@ -1,0 +1,91 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The start of a leader's term.
+ *
+ * @param leader the leader's node ID
+ * @param before the name of the previous leader
+ * @param gap how long there was no leader
+ * @param stepDownReason why the previous leader stepped down, if it reported a reason
+ */
+record TermEntry(
+        long term,
+        String leader,
+        String name,
+        Instant at,
+        @Nullable String before,
+        @Nullable Duration gap,
+        @Nullable EndReason stepDownReason)
+        implements JournalEntry {
+    static final String KIND = "term";
+
+    /**
+     * A node that observed the election later than this was partitioned or paused, so the gap that it reports is only
+     * its own outage.
+     */
+    private static final Duration LATE_OBSERVATION = Duration.ofSeconds(1);
+
+    @Override
+    public String key() {
+        return KIND + " " + term + " " + leader; // A node that starts a new cluster counts terms from one again.
+    }
+
+    @Override
+    public JournalEntry merge(JournalEntry entry) {
+        TermEntry other = (TermEntry) entry;
+        boolean otherwise = better(other);
+        TermEntry best = otherwise ? other : this;
+        TermEntry rest = otherwise ? this : other;
+        return new TermEntry(
+                term,
+                leader,
+                name.isEmpty() ? other.name : name,
+                at.isBefore(other.at) ? at : other.at,
+                best.before == null ? rest.before : best.before,
+                best.gap == null ? rest.gap : best.gap,
+                stepDownReason == null ? other.stepDownReason : stepDownReason);
+    }
+
+    /**
+     * Returns whether {@code other} has the more accurate gap. Among prompt observers the longest gap wins, because the
+     * leader that stepped down observed the gap from its first moment.
+     */
+    private boolean better(TermEntry other) {
+        if (gap == null || other.gap == null) {
+            return gap == null;
+        }
+        if (Duration.between(at, other.at).abs().compareTo(LATE_OBSERVATION) > 0) {
+            return other.at.isBefore(at);
+        }
+        return other.gap.compareTo(gap) > 0;
+    }
+
+    @Override
+    public List<String> row() {
+        return List.of(
+                KIND,
+                Long.toString(term),
+                leader,
+                name,
+                at.toString(),
+                JournalEntry.text(before),
+                JournalEntry.text(gap),
+                stepDownReason == null ? "" : stepDownReason.id());
+    }
+
+    static TermEntry of(List<String> row) {
+        return new TermEntry(
+                Long.parseLong(row.get(1)),
+                row.get(2),
+                row.get(3),
+                Instant.parse(row.get(4)),
+                JournalEntry.name(row.get(5)),
+                JournalEntry.millis(row.get(6)),
+                EndReason.read(row.get(7)));
+    }
+}

@@ -1,0 +1,202 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Arranges journal entries by term, each with the reason why it ended and the other events during it. */
+final class Timeline {
+    /**
+     * The end of a leader's epoch and the end of its term count as one event if they are at most this far apart, which
+     * also allows for clock differences.
+     */
+    private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
+
+    private final List<TermEntry> terms;
+    private final List<EpochEntry> runs;
+    private final List<BridgeMove> moves;
+
+    /**
+     * One term with its events.
+     *
+     * @param to when its leader was last known to lead; null for the current term
+     * @param why null for the current term, or if the reason is unknown
+     * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
+     */
+    record TermSummary(
+            TermEntry term,
+            @Nullable Instant to,
+            @Nullable EndReason why,
+            @Nullable Duration gap,
+            List<Event> events) {}
+
+    /**
+     * An event other than an election.
+     *
+     * @param what {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost}
+     * @param about the name of a node, or the JID of a call bridge
+     * @param from the node to which a call bridge was connected
+     * @param to the node to which it is connected now
+     * @param away how long the call bridge or the node was absent
+     */
+    record Event(
+            Instant at,
+            String what,
+            String about,
+            @Nullable EndReason why,
+            @Nullable String from,
+            @Nullable String to,
+            @Nullable Duration away) {}
+
+    /** @param entries ordered from oldest to newest */
+    Timeline(List<JournalEntry> entries) {
+        terms = of(TermEntry.class, entries).toList();
+        runs = mergeEpochs(of(EpochEntry.class, entries)
+                .sorted(Comparator.comparing(EpochEntry::epoch))
+                .toList());
+        moves = of(BridgeMove.class, entries).toList();
+    }
+
+    /**
+     * Merges consecutive epochs of a node that was briefly unreachable but never declared lost into one period of
+     * service. {@code all} is ordered by epoch.
+     */
+    private static List<EpochEntry> mergeEpochs(List<EpochEntry> all) {
+        Map<String, EpochEntry> last = new HashMap<>();
+        List<EpochEntry> mergeEpochs = new ArrayList<>();
+        for (EpochEntry run : all) {
+            EpochEntry before = last.get(run.node());
+            Instant from = run.from();
+            boolean continued = before != null
+                    && from != null
+                    && (before.to() == null || before.to().isAfter(from));
+            if (before != null && continued) {
+                mergeEpochs.remove(before);
+                run = new EpochEntry(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.why());
+            }
+            last.put(run.node(), run);
+            mergeEpochs.add(run);
+        }
+        return mergeEpochs;
+    }
+
+    private static <T extends JournalEntry> Stream<T> of(Class<T> kind, List<JournalEntry> entries) {
+        return entries.stream().filter(kind::isInstance).map(kind::cast);
+    }
+
+    /** Returns the terms, the latest first, without those that ended before {@code since}. */
+    List<TermSummary> summaries(Instant since, int max) {
+        List<Event> events = events();
+        List<TermSummary> summaries = new ArrayList<>();
+        for (int i = terms.size() - 1; i >= 0 && summaries.size() < max; i--) {
+            TermEntry term = terms.get(i);
+            TermEntry next = i + 1 < terms.size() ? terms.get(i + 1) : null;
+            if (next != null && next.at().isBefore(since)) {
+                break;
+            }
+            Instant from = i == 0 ? Instant.MIN : term.at();
+            Instant until = next == null ? Instant.MAX : next.at();
+            summaries.add(summary(
+                    term,
+                    next,
+                    events.stream()
+                            .filter(event -> !event.at().isBefore(from)
+                                    && event.at().isBefore(until)
+                                    && !event.at().isBefore(since))
+                            .toList()));
+        }
+        return summaries;
+    }
+
+    private TermSummary summary(TermEntry term, @Nullable TermEntry next, List<Event> events) {
+        if (next == null) {
+            return new TermSummary(term, null, null, null, events);
+        }
+        Duration gap = next.gap();
+        EpochEntry run = last(term, gap == null ? next.at() : next.at().minus(gap), gap == null);
+        Instant to = gap != null ? next.at().minus(gap) : run != null ? run.to() : null;
+        if (gap == null && to != null) {
+            gap = Duration.between(to, next.at());
+        }
+        EndReason why = run != null && run.why() != null
+                ? EndReason.of(run.why())
+                : next.stepDownReason() != null ? next.stepDownReason() : next.gap() == null ? null : EndReason.LATE;
+        // The loss of the leader's node is reported with the term, not as a separate event.
+        String name = term.name();
+        Instant lost = run == null ? null : run.to();
+        return new TermSummary(
+                term,
+                to,
+                why,
+                gap,
+                events.stream()
+                        .filter(event ->
+                                !event.at().equals(lost) || !event.about().equals(name))
+                        .toList());
+    }
+
+    /**
+     * Returns the leader's epoch that ended with its term. {@code any} means that no node observed when the term ended.
+     */
+    private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
+        EpochEntry last = null;
+        for (EpochEntry run : runs) {
+            Instant to = run.to();
+            if (to == null || !run.node().equals(term.leader())) {
+                continue;
+            }
+            boolean fits = any
+                    ? !to.isBefore(term.at()) && !to.isAfter(end)
+                    : Duration.between(to, end).abs().compareTo(SAME_EVENT_WINDOW) <= 0;
+            last = fits ? run : last;
+        }
+        return last;
+    }
+
+    /** Returns the events, the oldest first. */
+    private List<Event> events() {
+        List<Event> events = new ArrayList<>();
+        for (EpochEntry run : runs) {
+            EpochEntry before = runs.stream()
+                    .filter(other -> other.node().equals(run.node()) && other.epoch() < run.epoch())
+                    .reduce((earlier, later) -> later)
+                    .orElse(null);
+            Instant from = run.from();
+            Instant to = run.to();
+            if (from != null) {
+                Instant gone = before == null ? null : before.to();
+                events.add(new Event(
+                        from,
+                        before == null ? "node-new" : "node-back",
+                        run.name(),
+                        null,
+                        null,
+                        null,
+                        gone == null || gone.isAfter(from) ? null : Duration.between(gone, from)));
+            }
+            if (to != null && run.why() != null) {
+                events.add(new Event(to, "node-lost", run.name(), EndReason.of(run.why()), null, null, null));
+            }
+        }
+        for (BridgeMove move : moves) {
+            if (move.to() != null || moves.stream().noneMatch(other -> other.follows(move))) {
+                events.add(new Event(
+                        move.at(),
+                        move.to() == null ? "bridge-lost" : "bridge-moved",
+                        move.jid(),
+                        null,
+                        move.from(),
+                        move.to(),
+                        move.away()));
+            }
+        }
+        events.sort(Comparator.comparing(Event::at));
+        return events;
+    }
+}

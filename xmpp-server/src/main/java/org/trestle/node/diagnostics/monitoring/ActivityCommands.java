@@ -1,0 +1,68 @@
+package org.trestle.node.diagnostics.monitoring;
+
+import java.time.Duration;
+import java.util.List;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+
+/** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
+public final class ActivityCommands implements Capability {
+    /** Longer than the timeout for the response of a single node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final ActivityMonitor monitor;
+    private final Accounts accounts;
+
+    public ActivityCommands(ActivityMonitor monitor, Accounts accounts) {
+        this.monitor = monitor;
+        this.accounts = accounts;
+    }
+
+    @Override
+    public String name() {
+        return "watch";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ActivityCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp load",
+                        "",
+                        "shows the load of each node, and where the call bridges are connected",
+                        ActivityReport.LOAD,
+                        (commands, request) -> new ActivityReport.Loads(
+                                Await.done(commands.monitor.loads(), TIMEOUT),
+                                commands.monitor.bridgeLocations(),
+                                commands.accounts.size())),
+                CommandDefinition.readOnly(
+                        "xmpp rates",
+                        "",
+                        "shows the activity of all nodes in the last hour",
+                        ActivityReport.RATES,
+                        (commands, request) -> Await.done(commands.monitor.rates(), TIMEOUT)),
+                CommandDefinition.readOnly(
+                        "xmpp log",
+                        "",
+                        "shows the last lines of the logs of all nodes, the latest first",
+                        ActivityReport.LOG,
+                        (commands, request) -> Await.done(commands.monitor.log(), TIMEOUT)));
+    }
+
+    @Override
+    public void start() {
+        monitor.begin();
+    }
+
+    @Override
+    public void close() {
+        monitor.close();
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.node.diagnostics.monitoring;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.node.settings.SharedSettings;
+
+/** Looks up the nodes to which call bridges are connected in the replicated directory. */
+public record BridgeLocations(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
+
+    /**
+     * A call bridge in one domain.
+     *
+     * @param nodes the names of the nodes to which it is connected; the first has the active connection
+     */
+    record Location(String callBridge, String jid, List<String> nodes) {}
+
+    /** A call bridge that is not connected is listed under the primary domain. */
+    List<Location> locations() {
+        List<Location> locations = new ArrayList<>();
+        List<String> domains = settings.domainNames();
+        for (CallBridge bridge : callBridges.list()) {
+            for (String domain : domains) {
+                String jid = bridge.name() + "." + domain;
+                List<String> nodes = cluster.directory().attachments(jid).stream()
+                        .map(Attachment::node)
+                        .map(this::name)
+                        .toList();
+                if (!nodes.isEmpty() || domain.equals(domains.get(0))) {
+                    locations.add(new Location(bridge.name(), jid, nodes));
+                }
+            }
+        }
+        return locations;
+    }
+
+    /** Returns the name by which operators know a node. */
+    public String name(NodeId node) {
+        return cluster.status().peers().stream()
+                .filter(peer -> peer.id().equals(node))
+                .map(Peer::name)
+                .findFirst()
+                .orElse(node.value());
+    }
+}

@@ -1,0 +1,21 @@
+package org.trestle.node.diagnostics.monitoring;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * A line of a node's log.
+ *
+ * @param level in lower case
+ * @param source the simple name of the logger
+ */
+record RecentLogLine(Instant at, String node, String level, String source, String message) {
+
+    List<String> row() {
+        return List.of(at.toString(), level, source, message);
+    }
+
+    static RecentLogLine of(String node, List<String> row) {
+        return new RecentLogLine(Instant.parse(row.get(0)), node, row.get(1), row.get(2), row.get(3));
+    }
+}

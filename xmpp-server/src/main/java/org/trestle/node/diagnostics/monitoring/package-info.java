@@ -1,0 +1,8 @@
+/**
+ * Keeps the recent activity of the nodes in memory for the dashboard and the console: the latest log lines, and the
+ * figures of the last hour.
+ */
+@NullMarked
+package org.trestle.node.diagnostics.monitoring;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,189 @@
+package org.trestle.node.diagnostics.probe;
+
+import java.net.IDN;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.dns.SrvTargets;
+import org.trestle.node.dns.SrvTargets.Target;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.sessions.LoginJournal;
+import org.trestle.node.sessions.ResolvedRefusalTracker;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.turn.journal.RefusalTracker;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/**
+ * Performs, from every node, the steps by which a call bridge connects, without displacing the real one. Thread-safe.
+ */
+public final class BridgeProbe {
+    private static final String SERVICE = "_xmpp-component._tcp.";
+    private static final String SUBJECT = "probe.callbridge";
+    private static final Duration RECENT = Duration.ofMinutes(10);
+    private static final long LEADER_TIMEOUT_MILLIS = 1500;
+
+    private final Parts parts;
+    private final AddressProbe addressProbe;
+    private final LongSupplier nanos;
+
+    /** Probes one address as the call bridge and returns the steps; see {@link ComponentPortProbe#at}. */
+    @FunctionalInterface
+    interface AddressProbe {
+        List<ProbeStep> at(String jid, String domain, String host, InetAddress address, int port);
+    }
+
+    /**
+     * The dependencies of the probe.
+     *
+     * @param threads runs blocking work
+     */
+    public record Parts(
+            Cluster cluster,
+            SharedSettings settings,
+            CallBridges callBridges,
+            LoginJournal journal,
+            ResolvedRefusalTracker settled,
+            DnsResolver resolver,
+            ClusterQuery everyone,
+            Executor threads) {}
+
+    public BridgeProbe(Parts parts) {
+        this(parts, ComponentPortProbe::at, System::nanoTime);
+    }
+
+    BridgeProbe(Parts parts, AddressProbe addressProbe, LongSupplier nanos) {
+        this.parts = parts;
+        this.addressProbe = addressProbe;
+        this.nanos = nanos;
+        parts.everyone()
+                .register(
+                        SUBJECT,
+                        name -> here(name)
+                                .thenApply(steps ->
+                                        steps.stream().map(ProbeStep::row).toList()));
+    }
+
+    CompletionStage<ClusterQuery.Replies> everywhere(String name) {
+        return parts.everyone().query(SUBJECT, name);
+    }
+
+    private CompletionStage<List<ProbeStep>> here(String name) {
+        String domain = parts.settings().domain();
+        CallBridge bridge = parts.callBridges().find(name);
+        if (domain == null || bridge == null) {
+            String missing = domain == null ? "the domain" : "the call bridge " + name;
+            return CompletableFuture.completedFuture(
+                    List.of(ProbeStep.failed("secret", "this node does not know " + missing)));
+        }
+        String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+        String jid = bridge.name() + "." + domain;
+        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+                .thenCompose(places -> probeAddresses(jid, ascii, places))
+                .thenCombine(leader(), (steps, leader) -> {
+                    steps.add(secret(jid, bridge));
+                    steps.add(leader);
+                    return steps;
+                });
+    }
+
+    /** Returns a failed step for each node certificate that lacks a name that call bridges use. */
+    CompletionStage<List<ProbeStep>> misnamed() {
+        String domain = parts.settings().domain();
+        List<CallBridge> known = parts.callBridges().list();
+        if (domain == null || known.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        String ascii = IDN.toASCII(domain, IDN.ALLOW_UNASSIGNED);
+        return SrvTargets.of(parts.resolver(), SERVICE + ascii)
+                .thenCompose(places -> probeAddresses(known.get(0).name() + "." + domain, ascii, places))
+                .thenApply(steps -> steps.stream()
+                        .filter(step -> !step.success() && step.name().equals(ProbeStep.CERTIFICATE))
+                        .toList());
+    }
+
+    /** Returns whether any call bridge is connected to any node. */
+    boolean isAnyConnected() {
+        String domain = parts.settings().domain();
+        return parts.callBridges().list().stream()
+                .anyMatch(bridge -> !parts.cluster()
+                        .directory()
+                        .attachments(bridge.name() + "." + domain)
+                        .isEmpty());
+    }
+
+    private CompletionStage<List<ProbeStep>> probeAddresses(String jid, String domain, SrvTargets places) {
+        List<ProbeStep> steps = new ArrayList<>();
+        steps.add(new ProbeStep("srv", !places.all().isEmpty(), places.description()));
+        CompletionStage<List<ProbeStep>> all = CompletableFuture.completedFuture(steps);
+        for (Target place : places.all()) {
+            CompletionStage<List<ProbeStep>> one = place.addresses().isEmpty()
+                    ? CompletableFuture.completedFuture(
+                            List.of(ProbeStep.failed("address", place.host() + " has no address")))
+                    : CompletableFuture.supplyAsync(
+                            () -> addressProbe.at(
+                                    jid, domain, place.host(), place.addresses().get(0), place.port()),
+                            parts.threads());
+            all = all.thenCombine(one, (some, more) -> {
+                some.addAll(more);
+                return some;
+            });
+        }
+        return all;
+    }
+
+    /**
+     * Shows the fingerprint of the secret, so that operators can compare the nodes. A call bridge that was recently
+     * refused probably has a different secret.
+     */
+    private ProbeStep secret(String jid, CallBridge bridge) {
+        String known = "this node knows the secret " + bridge.fingerprint();
+        boolean isConnected = !parts.cluster().directory().attachments(jid).isEmpty();
+        String refused = isConnected ? null : refused(bridge.name(), jid);
+        if (refused != null) {
+            return ProbeStep.failed("secret", known + ", and the call bridge was refused here: " + refused);
+        }
+        return ProbeStep.done("secret", known + (isConnected ? ", with which the call bridge is connected" : ""));
+    }
+
+    private @Nullable String refused(String name, String jid) {
+        Instant since = Instant.now().minus(RECENT);
+        String shown = TerminalEscaper.quoted(jid, RefusalTracker.MAX_NAME_LENGTH);
+        return parts.journal().refusals().stream()
+                .filter(line -> line.cause().isOfComponent()
+                        && shown.equals(line.username())
+                        && line.last().isAfter(since)
+                        && parts.settled().isUnresolved(line.last(), name, jid))
+                .findFirst()
+                .map(line -> line.detail())
+                .orElse(null);
+    }
+
+    private CompletionStage<ProbeStep> leader() {
+        long asked = nanos.getAsLong();
+        return parts.cluster()
+                .tables()
+                .barrier()
+                .handle((done, lost) -> lost == null)
+                .toCompletableFuture() // Time out a private copy, because other callers may wait for the same barrier.
+                .completeOnTimeout(false, LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .thenApply(there -> there
+                        ? ProbeStep.done("leader", "the round trip to the leader took " + millis(asked) + " ms")
+                        : ProbeStep.failed("leader", "no leader answers this node; \"xmpp cluster status\" says why"));
+    }
+
+    private long millis(long since) {
+        return TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - since);
+    }
+}

@@ -1,0 +1,147 @@
+package org.trestle.node.diagnostics.probe;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.sessions.ClusterQuery.Replies;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** The command {@code probe callbridge}. */
+public final class ProbeCommands implements Capability {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final CallBridges callBridges;
+    private final BridgeProbe probe;
+    private final PortProbe ports;
+
+    /** The steps of the probe from one node. */
+    private record NodeResult(String node, List<ProbeStep> steps) {}
+
+    private record ProbeResults(List<NodeResult> results, List<String> silent) {
+        boolean succeeded() {
+            return !results.isEmpty()
+                    && results.stream()
+                            .allMatch(result -> result.steps().stream().allMatch(ProbeStep::success));
+        }
+    }
+
+    private static final Fields<ProbeStep> STEP = Fields.<ProbeStep>of()
+            .with("step", Schema.TEXT, ProbeStep::name)
+            .with("success", Schema.FLAG, ProbeStep::success)
+            .with("words", Schema.TEXT, ProbeStep::description);
+
+    private static final Fields<NodeResult> NODE_RESULT = Fields.<NodeResult>of()
+            .with("node", Schema.TEXT, NodeResult::node)
+            .with("steps", Schema.list(STEP), NodeResult::steps);
+
+    private static final Fields<ProbeResults> RESULTS = Fields.<ProbeResults>of()
+            .with("success", Schema.FLAG, ProbeResults::succeeded)
+            .with("nodes", Schema.list(NODE_RESULT), ProbeResults::results)
+            .with("silentNodes", Schema.list(Schema.TEXT), ProbeResults::silent)
+            .withText(ProbeCommands::text)
+            .exit(results -> results.succeeded() ? 0 : 1);
+
+    public ProbeCommands(CallBridges callBridges, BridgeProbe probe, PortProbe ports) {
+        this.callBridges = callBridges;
+        this.probe = probe;
+        this.ports = ports;
+    }
+
+    @Override
+    public String name() {
+        return "probe";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ProbeCommands, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "probe callbridge",
+                "<name>",
+                "tests from every node the steps by which a call bridge connects, without disconnecting it",
+                RESULTS,
+                ProbeCommands::callBridge));
+    }
+
+    /** Some call bridges do not verify names, so a missing name is not an outage while a call bridge is connected. */
+    @Override
+    public List<Finding> findings() throws ConsoleException {
+        CompletionStage<List<ProbeStep>> misnamed = probe.misnamed();
+        List<Finding> findings = new ArrayList<>(Await.done(ports.check(), TIMEOUT));
+        Set<ServerFunction> stopped = probe.isAnyConnected() ? Set.of() : Set.of(ServerFunction.BRIDGES);
+        Await.done(misnamed, TIMEOUT).stream()
+                .map(step -> new Finding(Finding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
+                .forEach(findings::add);
+        return findings;
+    }
+
+    private ProbeResults callBridge(Request request) throws ConsoleException {
+        String name = request.argument(0);
+        if (callBridges.find(name) == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "there is no call bridge named \"" + name + "\"; \"xmpp callbridge list\" shows them");
+        }
+        Replies answers = Await.done(probe.everywhere(name), TIMEOUT);
+        List<NodeResult> results = new ArrayList<>();
+        answers.rows()
+                .forEach((node, rows) -> results.add(
+                        new NodeResult(node, rows.stream().map(ProbeStep::of).toList())));
+        return new ProbeResults(results, answers.unresponsive());
+    }
+
+    /**
+     * Returns the cause of the failure and its remedy. A name that is missing from a certificate is considered last,
+     * because some call bridges do not verify names.
+     */
+    private static String verdict(ProbeResults results) {
+        if (results.succeeded()) {
+            return "SUCCESS: the call bridge can connect, as tested from "
+                    + String.join(
+                            ", ",
+                            results.results().stream().map(NodeResult::node).toList()) + "\n";
+        }
+        return results.results().stream()
+                .flatMap(result -> result.steps().stream()
+                        .filter(step -> !step.success())
+                        .map(step -> Map.entry(result.node(), step)))
+                .min(Comparator.comparing(failed -> failed.getValue().name().equals(ProbeStep.CERTIFICATE)))
+                .map(failed -> "FAILURE: from " + failed.getKey() + ": "
+                        + TerminalEscaper.of(failed.getValue().description()) + "\n  "
+                        + failed.getValue().remedy() + "\n")
+                .orElse("FAILURE: no node has answered; \"xmpp cluster status\" says which are up\n");
+    }
+
+    private static String text(ProbeResults results) {
+        StringBuilder text = new StringBuilder(verdict(results));
+        for (NodeResult result : results.results()) {
+            text.append("From ").append(result.node()).append(":\n");
+            for (ProbeStep step : result.steps()) {
+                text.append(step.success() ? "SUCCESS: " : "FAILURE: ")
+                        .append(TerminalEscaper.of(step.description()))
+                        .append('\n');
+            }
+        }
+        results.silent().forEach(node -> text.append(node).append(" did not answer\n"));
+        return text.toString();
+    }
+}

@@ -1,0 +1,48 @@
+package org.trestle.node.diagnostics.support;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
+import org.trestle.node.turn.TurnConfig;
+import org.trestle.node.turn.TurnTables;
+import org.trestle.node.turn.external.ExternalTurnServer;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.turn.credentials.SharedKey;
+import org.trestle.turn.credentials.StaticUser;
+
+/**
+ * Supplies all secrets that are stored in plaintext because they must be displayed or used in computations. User
+ * passwords are stored only as derived keys.
+ */
+public record KnownSecrets(
+        CallBridges callBridges,
+        TurnTables turn,
+        ExternalTurnServerStore others,
+        TurnConfig config,
+        NotificationConfig.@Nullable Webhook webhook)
+        implements Supplier<List<String>> {
+
+    @Override
+    public List<String> get() {
+        List<String> secrets = new ArrayList<>();
+        callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
+        turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
+        turn.credentials().keys().stream().map(SharedKey::secret).forEach(secrets::add);
+        config.users().stream().map(StaticUser::password).forEach(secrets::add);
+        config.keys().stream().map(SharedKey::secret).forEach(secrets::add);
+        for (ExternalTurnServer relay : others.list()) {
+            relay.values().forEach((field, value) -> {
+                if (field.isSecret()) {
+                    secrets.add(value);
+                }
+            });
+        }
+        if (webhook != null) {
+            secrets.add(webhook.url().toString()); // The URL itself grants access.
+        }
+        return secrets;
+    }
+}

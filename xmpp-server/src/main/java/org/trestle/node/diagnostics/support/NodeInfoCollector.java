@@ -1,0 +1,113 @@
+package org.trestle.node.diagnostics.support;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.RuntimeMXBean;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.trestle.net.HostNames;
+import org.trestle.net.ServerIdentity;
+import org.trestle.node.diagnostics.doctor.HostResources;
+import org.trestle.node.pki.PemText;
+import org.trestle.node.settings.NodeState;
+
+/** Collects the information about this node that no command shows. Thread-safe and non-blocking. */
+public final class NodeInfoCollector {
+    private static final String VERSION = NodeInfoCollector.class.getPackage().getImplementationVersion();
+
+    private final Parts parts;
+
+    /**
+     * The sources of the information.
+     *
+     * @param options the options that differ from their defaults, without secrets
+     * @param shown the certificates presented to clients, by service
+     */
+    public record Parts(
+            Map<String, String> options,
+            Supplier<NodeState> state,
+            Supplier<Map<String, ServerIdentity>> shown,
+            Supplier<HostResources> machine,
+            InstantSource clock) {}
+
+    public NodeInfoCollector(Parts parts) {
+        this.parts = parts;
+    }
+
+    /** Returns the content of each file by its name. */
+    Map<String, String> collect() {
+        Map<String, String> texts = new LinkedHashMap<>();
+        texts.put("machine.txt", machine());
+        texts.put(
+                "options.txt",
+                parts.options().isEmpty()
+                        ? "all options have their defaults\n"
+                        : parts.options().entrySet().stream()
+                                .map(option -> option.getKey() + " = " + option.getValue() + "\n")
+                                .collect(Collectors.joining()));
+        texts.put("node.state", parts.state().get().text());
+        texts.put(
+                "certificates.txt",
+                parts.shown().get().entrySet().stream()
+                        .map(shown -> certificates(shown.getKey(), shown.getValue()))
+                        .collect(Collectors.joining("\n")));
+        return texts;
+    }
+
+    private String machine() {
+        RuntimeMXBean java = ManagementFactory.getRuntimeMXBean();
+        Runtime process = Runtime.getRuntime();
+        HostResources machine = parts.machine().get();
+        Map<String, Object> facts = new LinkedHashMap<>();
+        facts.put("Time", parts.clock().instant().truncatedTo(ChronoUnit.SECONDS));
+        facts.put("Started", Instant.ofEpochMilli(java.getStartTime()).truncatedTo(ChronoUnit.SECONDS));
+        facts.put("Trestle", VERSION == null ? "development" : VERSION);
+        facts.put("Java", java.getVmName() + " " + java.getVmVersion());
+        facts.put(
+                "Java options",
+                java.getInputArguments().stream()
+                        .filter(option -> option.startsWith("-X"))
+                        .collect(Collectors.joining(" ")));
+        facts.put(
+                "System",
+                System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
+                        + System.getProperty("os.arch"));
+        facts.put("Processors", process.availableProcessors());
+        facts.put("Load", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+        facts.put(
+                "Heap",
+                ((process.totalMemory() - process.freeMemory()) >> 20) + " MiB of " + (process.maxMemory() >> 20)
+                        + " MiB in use");
+        facts.put("Disk", (machine.free() >> 20) + " MiB free at " + machine.data());
+        facts.put("File descriptors", machine.open() + " of " + machine.maxDescriptors() + " in use");
+        return facts.entrySet().stream()
+                .map(fact -> String.format(Locale.ROOT, "%-16s : %s%n", fact.getKey(), fact.getValue()))
+                .collect(Collectors.joining());
+    }
+
+    private static String certificates(String use, ServerIdentity identity) {
+        List<X509Certificate> chain = identity.chain();
+        StringBuilder text = new StringBuilder(use + " presents " + identity.certificateFile() + " for "
+                + String.join(", ", HostNames.of(identity.certificate())) + "\n");
+        for (X509Certificate certificate : chain) {
+            text.append("  ")
+                    .append(certificate.getSubjectX500Principal().getName())
+                    .append(", by ")
+                    .append(certificate.getIssuerX500Principal().getName())
+                    .append(", ")
+                    .append(certificate.getNotBefore().toInstant())
+                    .append(" to ")
+                    .append(certificate.getNotAfter().toInstant())
+                    .append('\n');
+        }
+        return text + new String(PemText.write(chain.toArray()), StandardCharsets.US_ASCII);
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Keeps the recent activity of the nodes in memory for the dashboard and the console: the latest log lines, and the
- * figures of the last hour.
- */
-@NullMarked
-package org.trestle.node.monitoring;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,63 @@
+package org.trestle.node.diagnostics.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.node.console.Finding;
+import org.trestle.node.sessions.FakeNodeRpc;
+import org.trestle.node.sessions.TestMembers;
+
+final class ClockCheckTest {
+    private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
+    private static final NodeId ONE = new NodeId("1f00000000000001");
+    private static final NodeId TWO = new NodeId("2f00000000000002");
+
+    private static final NodeId THREE = new NodeId("3f00000000000003");
+
+    private static Map<String, Finding> seen(Instant... there) {
+        NodeId[] all = there.length == 1 ? new NodeId[] {ONE, TWO} : new NodeId[] {ONE, TWO, THREE};
+        Map<NodeId, FakeNodeRpc> others = new HashMap<>();
+        for (int i = 0; i < there.length; i++) {
+            Instant read = there[i];
+            FakeNodeRpc other = new FakeNodeRpc(Map.of());
+            new ClockCheck("node" + (i + 2), TestMembers.clusterQuery(all[i + 1], other, all), () -> read);
+            others.put(all[i + 1], other);
+        }
+        ClockCheck clocks =
+                new ClockCheck("node1", TestMembers.clusterQuery(ONE, new FakeNodeRpc(others), all), () -> NOW);
+        return clocks.check().toCompletableFuture().join();
+    }
+
+    @Test
+    void aClockThatIsOffIsNamed() {
+        assertEquals(Map.of(), seen(NOW.plusSeconds(2)));
+        Finding behind = only("node2", seen(NOW.minusSeconds(94)));
+        assertTrue(
+                behind.description().startsWith("the clock of node2 is 1 min 34 s behind the clock of this node"),
+                behind::description);
+        Finding ahead = only("node2", seen(NOW.plusSeconds(7200), NOW));
+        assertTrue(
+                ahead.description().startsWith("the clock of node2 is 2 h 0 min ahead of the clock"),
+                ahead::description);
+    }
+
+    @Test
+    void whoDiffersFromAllOthersIsOffItself() {
+        Finding own = only("node1", seen(NOW.minusSeconds(300), NOW.minusSeconds(301)));
+        assertTrue(
+                own.description()
+                        .startsWith("the clock of this node is 5 min 0 s ahead of the clocks of all other nodes"),
+                own::description);
+    }
+
+    private static Finding only(String node, Map<String, Finding> found) {
+        assertEquals(Set.of(node), found.keySet());
+        return found.values().iterator().next();
+    }
+}

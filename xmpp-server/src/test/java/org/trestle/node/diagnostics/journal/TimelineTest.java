@@ -1,0 +1,130 @@
+package org.trestle.node.diagnostics.journal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.NodeDownReason;
+import org.trestle.node.diagnostics.journal.Timeline.TermSummary;
+
+/** What several nodes have seen of one night becomes one story. */
+final class TimelineTest {
+    private static final Instant THEN = Instant.parse("2026-12-20T03:12:00Z");
+    private static final String ONE = "1f00000000000001";
+    private static final String TWO = "2f00000000000002";
+
+    private final JournalStore book = new JournalStore();
+
+    private static TermEntry term(int number, String leader, int second, @Nullable Integer gapMillis) {
+        return new TermEntry(
+                number,
+                leader,
+                "xmpp" + leader.charAt(0),
+                THEN.plusSeconds(second),
+                gapMillis == null ? null : "xmpp" + (leader.equals(ONE) ? 2 : 1),
+                gapMillis == null ? null : Duration.ofMillis(gapMillis),
+                null);
+    }
+
+    private static EpochEntry end(String node, int epoch, int millis, NodeDownReason why) {
+        return new EpochEntry(node, "xmpp" + node.charAt(0), epoch, null, THEN.plusMillis(millis), why);
+    }
+
+    private TermSummary first() {
+        return new Timeline(book.all()).summaries(Instant.MIN, 9).get(1);
+    }
+
+    @Test
+    void theOrderInWhichNodesAnswerChangesNothing() {
+        List<JournalEntry> seen = new ArrayList<>(FakeJournal.night());
+        seen.add(new TermEntry(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // by one that was cut off
+        seen.add(new EpochEntry(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
+        List<JournalEntry> expected = null;
+        for (int i = 0; i < 20; i++) {
+            Collections.shuffle(seen, new Random(i));
+            JournalStore each = new JournalStore();
+            seen.forEach(each::add);
+            assertFalse(each.add(each.rows()), "what is known is no news");
+            expected = expected == null ? each.all() : expected;
+            assertEquals(expected, each.all());
+        }
+    }
+
+    @Test
+    void aKilledLeaderEndsItsTermWhenItWasLastHeard() {
+        book.add(term(7, ONE, -60, null));
+        book.add(term(8, TWO, 0, 143));
+        book.add(end(ONE, 5, -143, NodeDownReason.SILENT));
+        book.add(end(ONE, 5, -140, NodeDownReason.KILLED));
+        assertEquals(
+                new TermSummary(
+                        term(7, ONE, -60, null),
+                        THEN.minusMillis(143),
+                        EndReason.KILLED,
+                        Duration.ofMillis(143),
+                        List.of()),
+                first());
+    }
+
+    @Test
+    void aLeaderThatKeepsRunningTransferredLeadershipOrWasLate() {
+        book.add(term(7, ONE, -60, null));
+        book.add(term(8, TWO, 0, 20));
+        book.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
+        assertEquals(EndReason.LATE, first().why());
+        book.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
+        assertEquals(EndReason.HANDED_OVER, first().why());
+        assertEquals(Duration.ofMillis(31), first().gap(), "who gave it away knows for how long nobody led");
+    }
+
+    @Test
+    void afterAPowerFailureTheLastSignOfLifeTells() {
+        book.add(term(7, ONE, -60, null));
+        book.add(term(8, TWO, 900, null));
+        book.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
+        assertEquals(EndReason.KILLED, first().why());
+        assertEquals(Duration.ofSeconds(901), first().gap());
+    }
+
+    @Test
+    void aDeadNodeThatIsRemovedLaterWasKilledAllTheSame() {
+        book.add(end(ONE, 5, 0, NodeDownReason.KILLED));
+        book.add(end(ONE, 5, 90_000, NodeDownReason.REMOVED));
+        assertEquals(List.of(end(ONE, 5, 0, NodeDownReason.KILLED)), book.all());
+    }
+
+    @Test
+    void aNodeThatWasAwayForAMomentIsKilledOnce() {
+        book.add(term(7, ONE, -60, null));
+        book.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
+        book.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
+        book.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // by itself, when it is there again
+        book.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
+        List<Timeline.Event> events =
+                new Timeline(book.all()).summaries(Instant.MIN, 9).get(0).events();
+        assertEquals(
+                List.of("node-new " + THEN, "node-lost " + THEN.plusSeconds(67)),
+                events.stream().map(event -> event.what() + " " + event.at()).toList());
+    }
+
+    @Test
+    void theOldestIsForgotten() {
+        for (int i = 1; i <= 3 * JournalStore.MAX_ENTRIES; i++) {
+            book.add(term(i, ONE, i, null));
+        }
+        List<JournalEntry> kept = book.all();
+        assertTrue(
+                kept.size() >= JournalStore.MAX_ENTRIES && kept.size() < 2 * JournalStore.MAX_ENTRIES,
+                () -> kept.size() + " are kept");
+        assertEquals(
+                term(3 * JournalStore.MAX_ENTRIES, ONE, 3 * JournalStore.MAX_ENTRIES, null), kept.get(kept.size() - 1));
+    }
+}

@@ -1,0 +1,69 @@
+package org.trestle.node.diagnostics.monitoring;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+
+/** The watch of a node that has done something, at a time that stands still. */
+public final class FakeWatch implements Timers {
+    Instant now = Instant.parse("2026-11-21T15:30:00Z");
+    final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    final ActivityMonitor watch;
+
+    FakeWatch(Cluster cluster, BridgeLocations bridges) {
+        watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges);
+    }
+
+    /** After an hour in which ten people have come, and one was refused. */
+    public static ActivityMonitor of(Cluster cluster, BridgeLocations bridges) {
+        FakeWatch node = new FakeWatch(cluster, bridges);
+        node.count(0);
+        node.watch.sample();
+        node.now = node.now.plusSeconds(10);
+        node.count(10);
+        node.watch.sample();
+        node.now = node.now.plusSeconds(10);
+        node.registry.gauge("xmpp.sessions", 10);
+        node.registry.gauge("xmpp.sessions.guests", 3);
+        node.watch.tail.add(new RecentLogLine(node.now, "", "warn", "refused", "user=\"<b>eve</b>\" is unknown\u202e"));
+        return node.watch;
+    }
+
+    /** Logs a line more. */
+    public static void log(ActivityMonitor watch, String message) {
+        watch.tail.add(new RecentLogLine(Instant.parse("2026-11-21T15:30:30Z"), "", "info", "Test", message));
+    }
+
+    /** So many logins, ten stanzas each, and a refusal for ten of them. */
+    void count(int logins) {
+        stream("authenticated", logins);
+        stream("stanza-received", 10 * logins);
+        stream("authentication-failed", logins / 10);
+        registry.counter("turn.refused", "cause", "unknown-user").increment(logins / 10);
+        registry.counter("turn.refused", "cause", "challenge").increment(logins);
+        registry.counter("turn.bytes-to-peer").increment(100 * logins);
+    }
+
+    private void stream(String event, int times) {
+        registry.counter("xmpp.stream", "kind", "client", "port", "5222", "event", event)
+                .increment(times);
+    }
+
+    @Override
+    public long nanos() {
+        return now.toEpochMilli() * 1_000_000;
+    }
+
+    @Override
+    public Instant now() {
+        return now;
+    }
+
+    /** Nothing happens by itself. */
+    @Override
+    public Timer after(Duration delay, Runnable task) {
+        return () -> {};
+    }
+}
