@@ -77,9 +77,4 @@ public record RelaySettings(
                 true,
                 1000);
     }
-
-    /** Returns the timeout for connecting to a peer (RFC 6062 section 5.2: at least 30 s). */
-    public long connectTimeoutNanos() {
-        return 30_000_000_000L;
-    }
 }

@@ -30,7 +30,7 @@ public interface RelaySockets {
 
     /**
      * Connects from the address of {@code from} to {@code peer} (RFC 6062 section 5.2). Calls {@code outcome} exactly
-     * once, asynchronously on the event loop and within {@link RelaySettings#connectTimeoutNanos()}, with null on any
+     * once, asynchronously on the event loop and within 30 s (RFC 6062 section 5.2), with null on any
      * failure.
      */
     void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome);

@@ -132,9 +132,4 @@ public final class StanzaReader {
         List<Element> elements = child.element().children();
         return Payload.of(XmlWriter.bytes(elements, content));
     }
-
-    /** Whether this is the local name of a stanza. */
-    public static boolean isStanzaName(String name) {
-        return name.equals("message") || name.equals("presence") || name.equals("iq");
-    }
 }
