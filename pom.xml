@@ -30,29 +30,29 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <atomix.version>3.1.12</atomix.version>
     <acme4j.version>4.0.0</acme4j.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
-    <config.version>1.4.9</config.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <config.version>1.4.10</config.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.42.0</errorprone.version>
     <guava.version>33.8.0-jre</guava.version>
     <helm.version>0.0.15</helm.version>
-    <jackson.version>2.22.4</jackson.version>
-    <jose4j.version>0.9.6</jose4j.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <precis.version>1.1.0</precis.version>
     <!-- The version that Micrometer requires. -->
-    <prometheus.version>1.7.0</prometheus.version>
-    <scram.version>3.2</scram.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <scram.version>3.4</scram.version>
     <slf4j.version>2.0.20</slf4j.version>
     <sshd.version>2.20.1</sshd.version>
     <smack.version>4.5.0-beta5</smack.version>
@@ -61,7 +61,7 @@
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <enforcer.plugin.version>3.7.0</enforcer.plugin.version>
     <!-- The newest version with complete native libraries; netty-bom specifies the same one. -->
-    <tcnative.version>2.0.84.Final</tcnative.version>
+    <tcnative.version>2.0.85.Final</tcnative.version>
     <palantir.version>2.103.0</palantir.version>
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <jdeb.version>1.15</jdeb.version>
@@ -153,7 +153,7 @@
       <dependency>
         <groupId>net.java.dev.jna</groupId>
         <artifactId>jna</artifactId>
-        <version>5.17.0</version>
+        <version>5.19.1</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
@@ -188,7 +188,7 @@
       <dependency>
         <groupId>org.eclipse.angus</groupId>
         <artifactId>smtp</artifactId>
-        <version>2.0.3</version>
+        <version>2.0.5</version>
       </dependency>
       <dependency>
         <groupId>dnsjava</groupId>
