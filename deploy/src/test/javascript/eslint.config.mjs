@@ -14,7 +14,7 @@ export default [
         "error",
         ...["innerHTML", "outerHTML", "insertAdjacentHTML"].map((property) => ({
           property,
-          message: "Text of others would become markup; app/dom.js makes elements.",
+          message: "This would parse text as markup. Create elements with shared/dom.js.",
         })),
       ],
     },

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,6 +29,8 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.TestHttpServer;
@@ -40,9 +43,9 @@ final class PageRouteTest {
     private static final int BUDGET = 200_000;
 
     private static final Pattern PLACE = Pattern.compile("\\{\\w+}");
-    private static final Pattern SAID = Pattern.compile("say\\((?:[^()'`]*\\? )?'([^']+)'(?: : '([^']+)')?");
+    private static final Pattern TEXT_KEY = Pattern.compile("\\bt\\((?:[^()'`]*\\? )?'([^']+)'(?: : '([^']+)')?");
 
-    private static final Pattern NEEDED = Pattern.compile("(?:href|src)=\"(/[^\"]+)\"|from '\\.(/[^']+)'");
+    private static final Pattern NEEDED = Pattern.compile("(?:href|src)=\"(/[^\"]+)\"|from '(\\.[^']+)'");
 
     private static final PageRoute PAGES = new PageRoute(
             new PageFiles(),
@@ -67,7 +70,7 @@ final class PageRouteTest {
 
     @Test
     void eachFileHasItsTypeAndMayLoadNothingFromElsewhere() throws Exception {
-        assertTrue(PAGES.paths().containsAll(List.of("/", "/relay-check", "/app/main.js", "/look/tokens.css")));
+        assertTrue(PAGES.paths().containsAll(List.of("/", "/relay-check", "/admin/main.js", "/shared/base.css")));
         for (String path : PAGES.paths()) {
             HttpResponse<String> answer = listener.get(path);
             assertEquals(200, answer.statusCode(), path);
@@ -88,19 +91,21 @@ final class PageRouteTest {
 
     @Test
     void unchangedFileReturnsNotModified() throws Exception {
-        HttpResponse<String> first = listener.get("/app/main.js");
-        HttpResponse<String> again = listener.get("/app/main.js", "If-None-Match", "\"other\", " + head(first, "etag"));
+        HttpResponse<String> first = listener.get("/admin/main.js");
+        HttpResponse<String> again =
+                listener.get("/admin/main.js", "If-None-Match", "\"other\", " + head(first, "etag"));
         assertEquals(304, again.statusCode());
         assertEquals("", again.body());
         assertEquals(
-                200, listener.get("/app/main.js", "If-None-Match", "\"other\"").statusCode());
+                200,
+                listener.get("/admin/main.js", "If-None-Match", "\"other\"").statusCode());
     }
 
     @Test
     void compressesWhenGzipIsAccepted() throws Exception {
-        String plain = listener.get("/look/tokens.css").body();
+        String plain = listener.get("/shared/base.css").body();
         String packed =
-                listener.sendRaw("GET /look/tokens.css HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: br, gzip\r\n"
+                listener.sendRaw("GET /shared/base.css HTTP/1.1\r\nHost: localhost\r\nAccept-Encoding: br, gzip\r\n"
                         + "Connection: close\r\n\r\n");
         int body = packed.indexOf("\r\n\r\n") + 4;
         assertTrue(packed.substring(0, body).toLowerCase(java.util.Locale.ROOT).contains("content-encoding: gzip"));
@@ -108,17 +113,17 @@ final class PageRouteTest {
                 new ByteArrayInputStream(packed.substring(body).getBytes(StandardCharsets.ISO_8859_1)))) {
             assertEquals(plain, new String(unpacked.readAllBytes(), StandardCharsets.UTF_8));
         }
-        assertEquals("", head(listener.get("/look/tokens.css", "Accept-Encoding", "gzip;q=0"), "content-encoding"));
+        assertEquals("", head(listener.get("/shared/base.css", "Accept-Encoding", "gzip;q=0"), "content-encoding"));
     }
 
     @Test
     void nothingButThePagesIsServed() throws Exception {
         for (String path :
-                List.of("/index.html", "/app/", "/app", "/reference.conf", "/web/index.html", "/app//main.js")) {
+                List.of("/index.html", "/admin/", "/admin", "/reference.conf", "/web/index.html", "/admin//main.js")) {
             assertEquals(404, listener.get(path).statusCode(), path);
         }
         for (String path :
-                List.of("/app/../../reference.conf", "/%2e%2e/reference.conf", "/app/..%2f..%2freference.conf")) {
+                List.of("/admin/../../reference.conf", "/%2e%2e/reference.conf", "/admin/..%2f..%2freference.conf")) {
             String answer =
                     listener.sendRaw("GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
             assertTrue(answer.startsWith("HTTP/1.1 400 "), answer);
@@ -133,11 +138,12 @@ final class PageRouteTest {
         assertTrue(commands.contains("\"words\":\"xmpp fly\",\"summary\":\"lets it <b>fly</b>\""), commands);
     }
 
-    @Test
-    void allLanguagesHaveSameKeysAndPlaceholders() throws Exception {
-        Map<String, String> english = texts("en");
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "guest"})
+    void allLanguagesHaveSameKeysAndPlaceholders(String audience) throws Exception {
+        Map<String, String> english = texts(audience, "en");
         for (String language : List.of("fr", "zh-Hant", "ar")) {
-            Map<String, String> others = texts(language);
+            Map<String, String> others = texts(audience, language);
             assertEquals(english.keySet(), others.keySet(), language);
             others.forEach((key, text) -> {
                 assertFalse(text.isBlank(), language + " " + key);
@@ -145,8 +151,8 @@ final class PageRouteTest {
             });
         }
         Set<String> missing = new TreeSet<>();
-        for (Path script : scripts()) {
-            Matcher output = SAID.matcher(Files.readString(script));
+        for (Path script : scripts(audience, "shared")) {
+            Matcher output = TEXT_KEY.matcher(Files.readString(script));
             while (output.find()) {
                 Stream.of(output.group(1), output.group(2) == null ? output.group(1) : output.group(2))
                         .filter(key -> !english.containsKey(key))
@@ -160,10 +166,11 @@ final class PageRouteTest {
         return PLACE.matcher(text).results().map(found -> found.group()).collect(Collectors.toSet());
     }
 
-    private static Map<String, String> texts(String language) throws IOException {
+    private static Map<String, String> texts(String audience, String language) throws IOException {
         Map<String, String> texts = new TreeMap<>();
         try (JsonParser json = new JsonFactory()
-                .createParser(FILES.resolve("texts/" + language + ".json").toFile())) {
+                .createParser(
+                        FILES.resolve(audience + "/texts/" + language + ".json").toFile())) {
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
                 if (token == JsonToken.VALUE_STRING) {
                     assertEquals(null, texts.put(json.currentName(), json.getText()), "twice in " + language);
@@ -173,10 +180,21 @@ final class PageRouteTest {
         return texts;
     }
 
-    private static List<Path> scripts() throws IOException {
-        try (Stream<Path> all = Files.list(FILES.resolve("app"))) {
-            return all.toList();
+    private static List<Path> scripts(String... directories) throws IOException {
+        try (Stream<Path> all = Files.walk(FILES)) {
+            return all.filter(file -> file.toString().endsWith(".js"))
+                    .filter(file -> Stream.of(directories).map(FILES::resolve).anyMatch(file::startsWith))
+                    .toList();
         }
+    }
+
+    /** A server for guests must be able to omit the administrators' files. */
+    @Test
+    void guestScriptsDoNotReferToAdminFiles() throws Exception {
+        for (Path script : scripts("guest", "shared")) {
+            assertFalse(Files.readString(script).contains("/admin/"), script.toString());
+        }
+        assertFalse(listener.get("/join").body().contains("/admin/"));
     }
 
     /** This lets a call fail over to another node. */
@@ -199,7 +217,7 @@ final class PageRouteTest {
     /** User input must never be interpreted as markup. */
     @Test
     void noScriptParsesHtml() throws Exception {
-        for (Path script : scripts()) {
+        for (Path script : scripts("admin", "guest", "shared")) {
             String text = Files.readString(script);
             if (script.endsWith("xmpp.js")) {
                 // Stanzas are parsed as separate XML documents, no part of which is inserted into the page.
@@ -222,20 +240,23 @@ final class PageRouteTest {
             for (String path : loaded(page)) {
                 all += Integer.parseInt(head(listener.get(path), "content-length"));
             }
-            assertTrue(all > 50_000 && all < BUDGET, page + " loads " + all + " bytes, uncompressed");
+            assertTrue(all > 30_000 && all < BUDGET, page + " loads " + all + " bytes, uncompressed");
         }
     }
 
     /** Returns the page, its transitive dependencies, and the texts of two languages. */
     private static Set<String> loaded(String page) throws Exception {
-        Set<String> loaded = new TreeSet<>(List.of("/texts/en.json", "/texts/ar.json"));
+        String texts = page.equals("/join") ? "/guest/texts/" : "/admin/texts/";
+        Set<String> loaded = new TreeSet<>(List.of(texts + "en.json", texts + "ar.json"));
         Deque<String> next = new ArrayDeque<>(List.of(page));
         while (!next.isEmpty()) {
             String path = next.remove();
             if (loaded.add(path)) {
                 NEEDED.matcher(listener.get(path).body())
                         .results()
-                        .map(found -> found.group(1) == null ? "/app" + found.group(2) : found.group(1))
+                        .map(found -> found.group(1) == null
+                                ? URI.create(path).resolve(found.group(2)).toString()
+                                : found.group(1))
                         .forEach(next::add);
             }
         }

@@ -1,0 +1,76 @@
+// Type definitions for the API responses that the pages use.
+
+/**
+ * @typedef {object} Peer
+ * @property {string} id
+ * @property {string} name
+ * @property {string} client address and port
+ * @property {string} cluster address and port
+ * @property {boolean} leader
+ * @property {boolean} voting
+ * @property {boolean} up
+ * @property {number | null} lastHeardMillis
+ * @property {boolean} [draining] whether the node is being drained
+ *
+ * @typedef {object} Status `xmpp cluster status`
+ * @property {string} state
+ * @property {boolean} clustered
+ * @property {string} self
+ * @property {string | null} leader
+ * @property {number} term
+ * @property {number | null} sinceLeaderChangeMillis
+ * @property {{up: number, voters: number, mayLose: number}} quorum
+ * @property {string | null} notice
+ * @property {Peer[]} peers
+ *
+ * @typedef {object} NodeLoad
+ * @property {string} node
+ * @property {boolean} answers
+ * @property {string} [at]
+ * @property {number} [people]
+ * @property {number} [guests] included in `people`
+ * @property {number} [delayMicros] the round-trip time
+ * @property {number} [relaysUdp]
+ * @property {number} [relaysTcp]
+ * @property {number} [relaysTls]
+ * @property {number} [bytesRelayed]
+ * @property {Record<string, number>} [refused]
+ *
+ * @typedef {{callbridge: string, jid: string, nodes: string[]}} BridgeConnection
+ * @typedef {{nodes: NodeLoad[], callbridges: BridgeConnection[], users: number}} Load `xmpp load`
+ *
+ * @typedef {{at: string, what: string, about: string, why?: string, from?: string, to?: string}} Event
+ *
+ * @typedef {object} Term of `xmpp cluster journal`
+ * @property {number} term
+ * @property {string} leader
+ * @property {string} from
+ * @property {string} [ended] why the term ended
+ * @property {number} [leaderlessMillis] the time without a leader after the term
+ * @property {Event[]} events
+ *
+ * @typedef {{type: string, about: string, words: string, cure: string}} Alarm
+ * @typedef {{at: string, node: string, level: string, source: string, message: string}} LogLine
+ * @typedef {{cause: string, node: string, username?: string, detail: string, count: number, last: string}} Refusal
+ *
+ * @typedef {object} Rates `xmpp rates`; each list has one value per `secondsEach`, oldest first
+ * @property {number} secondsEach
+ * @property {string} [since]
+ * @property {number[]} stanzas
+ * @property {number[]} logins
+ * @property {number[]} bytesRelayed
+ * @property {number[]} refusals
+ *
+ * @typedef {object} DashboardData the dashboard's data
+ * @property {Status} status
+ * @property {Load | null} load
+ * @property {Term[]} terms newest first
+ * @property {Alarm[]} alarms
+ * @property {Refusal[]} refusals
+ * @property {Rates | null} rates
+ * @property {LogLine[]} log
+ * @property {string} domain
+ * @property {number} silentSince when the node stopped responding, or 0
+ */
+
+export {};

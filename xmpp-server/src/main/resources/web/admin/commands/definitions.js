@@ -1,0 +1,86 @@
+// The console commands as `help --json` describes them: their parameters and command-line syntax.
+
+import {readOnly} from '../api.js';
+
+/**
+ * @typedef {object} Parameter
+ * @property {string} name an option's name begins with two hyphens
+ * @property {'text' | 'number' | 'time' | 'file' | 'secret' | 'flag'} type
+ * @property {boolean} required
+ * @property {boolean} repeated
+ * @property {string[]} [words] the allowed values
+ *
+ * @typedef {object} CommandDefinition
+ * @property {string} words
+ * @property {string} summary
+ * @property {'look' | 'change'} right
+ * @property {Parameter[]} arguments
+ * @property {Parameter[]} options
+ */
+
+/** @type {Promise<CommandDefinition[]> | null} */
+let asked = null;
+
+/** Returns the commands that the user may run. The list is fetched once per page load. */
+export async function commandDefinitions() {
+  asked ??= fetch('/commands.json').then(async (answer) => /** @type {CommandDefinition[]} */ ((await answer.json()).commands));
+  return (await asked).filter((verb) => verb.right === 'look' || !readOnly);
+}
+
+/** @param {Parameter} parameter */
+export const isOption = (parameter) => parameter.name.startsWith('--');
+
+/**
+ * Returns whether the parameter is an option for a secret file. The form asks for the secret itself instead.
+ * @param {Parameter} parameter
+ */
+export const isSecretFile = (parameter) => isOption(parameter) && parameter.type === 'file';
+
+/**
+ * Returns the parameter's field name in the API.
+ * @param {Parameter} parameter
+ */
+export const fieldOf = (parameter) =>
+  parameter.words?.length ? 'value' : isSecretFile(parameter) ? parameter.name.slice(2, -'-file'.length) : parameter.name.replace(/^--/, '');
+
+/** @param {CommandDefinition} verb */
+export const parametersOf = (verb) => [...verb.arguments, ...verb.options];
+
+/** Matches commands that delete something or interrupt service. */
+const DESTRUCTIVE = /(^| )(del|delete|remove|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
+
+/**
+ * Returns whether the command needs confirmation.
+ * @param {CommandDefinition} verb
+ * @param {Record<string, unknown>} fields
+ */
+export const isDangerous = (verb, fields) =>
+  verb.right === 'change' && (DESTRUCTIVE.test(verb.words) || 'drop-data' in fields || (verb.words === 'backup rollback' && 'force' in fields));
+
+/**
+ * Returns the file name of an uploaded file, or the value itself.
+ * @param {unknown} value
+ */
+export const displayName = (value) => /^data:;name=([^;]*)/.exec(String(value))?.[1] || String(value);
+
+/** @param {string} word */
+const quoted = (word) => (/^[\w.,:;/@%+=-]+$/.test(word) ? word : `"${word.replaceAll('"', '\\"')}"`);
+
+/**
+ * Returns the equivalent console command, without secrets.
+ * @param {CommandDefinition} verb
+ * @param {Record<string, unknown>} fields
+ */
+export function toCommandLine(verb, fields) {
+  const line = [verb.words];
+  for (const parameter of parametersOf(verb)) {
+    const value = fields[fieldOf(parameter)];
+    if (value === undefined) continue;
+    if (isOption(parameter)) line.push(parameter.name);
+    if (isSecretFile(parameter)) line.push('-');
+    else if (parameter.type === 'secret') line.push('…');
+    else if (parameter.type === 'file') line.push(displayName(value));
+    else if (parameter.type !== 'flag') line.push(...(Array.isArray(value) ? value : [value]).map((each) => quoted(String(each))));
+  }
+  return line.join(' ');
+}

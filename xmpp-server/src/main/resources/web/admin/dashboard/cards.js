@@ -1,0 +1,88 @@
+// The dashboard's tables: call bridges, users, relays and recent log lines.
+import {el} from '../../shared/dom.js';
+import {commandLine, emptyState, english, statusBadge, table} from '../../shared/components.js';
+import {formatLogTime, hasText, formatTime, formatNumber, t} from '../../shared/i18n.js';
+import {isServing} from './verdict.js';
+
+/** @typedef {import('../api-types.js').DashboardData} DashboardData */
+
+/**
+ * Returns the latest refusal for this JID.
+ * @param {DashboardData} seen
+ * @param {string} jid
+ */
+const refusal = (seen, jid) => seen.refusals.find((each) => each.username?.replace(/^"|"$/g, '') === jid);
+
+/** @param {DashboardData} seen */
+export function bridges(seen) {
+  const places = seen.load?.callbridges ?? [];
+  if (!places.length) {
+    return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('xmpp callbridge add cb1'))];
+  }
+  const rows = places.map(({jid, nodes}) => {
+    const why = nodes.length ? undefined : refusal(seen, jid);
+    return [el('bdi', {class: 'mono'}, jid), nodes[0] ?? '–',
+      nodes.length && !isServing(seen) ? statusBadge('stop', t('bridge.cut')) : nodes.length ? statusBadge('well', t('bridge.connected'))
+        : why ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(why.detail)) : statusBadge('rest', t('bridge.away')),
+      nodes.slice(1).join(', ') || '–'];
+  });
+  return [table(t('bridges'), [{name: t('name')}, {name: t('on')}, {name: t('state')}, {name: t('stands-by'), lesser: true}], rows)];
+}
+
+/** @param {import('../api-types.js').NodeLoad} node */
+const age = (node) => (node.answers || !node.at ? null : el('span', {class: 'badge rest'}, t('as-of', {time: formatTime(node.at)})));
+
+/** @param {number | undefined} value */
+const told = (value) => (value === undefined ? '–' : formatNumber(value));
+
+/** @param {DashboardData} seen */
+export const sessions = (seen) => [
+  table(t('sessions'), [{name: t('node')}, {name: t('people'), number: true}, {name: t('guests'), number: true}],
+    (seen.load?.nodes ?? []).map((node) => [el('span', {}, node.node, ' ', age(node)),
+      told(node.people === undefined ? undefined : node.people - (node.guests ?? 0)), told(node.guests)])),
+  el('form', {class: 'find field', action: '#/do/xmpp/sessions', onsubmit: find},
+    el('label', {class: 'unseen', for: 'who'}, t('find.who')),
+    el('input', {id: 'who', name: 'part', placeholder: `alice@${seen.domain || 'example.com'}`, autocomplete: 'off', autocapitalize: 'none'}),
+    el('button', {class: 'button'}, t('find')))];
+
+/** @param {SubmitEvent} event */
+function find(event) {
+  event.preventDefault();
+  const form = /** @type {HTMLFormElement} */ (event.target);
+  const part = String(new FormData(form).get('part') ?? '').trim();
+  location.hash = `#/do/xmpp/sessions${part ? `?part=${encodeURIComponent(part)}` : ''}`;
+}
+
+/** @param {DashboardData} seen */
+export function relays(seen) {
+  const nodes = seen.load?.nodes ?? [];
+  /** @type {Record<string, number>} */
+  const causes = {};
+  for (const node of nodes) {
+    for (const [cause, count] of Object.entries(node.refused ?? {})) causes[cause] = (causes[cause] ?? 0) + count;
+  }
+  return [
+    table(t('relays'),
+      [{name: t('node')}, {name: 'UDP', number: true}, {name: 'TCP', number: true}, {name: 'TLS', number: true}, {name: t('relayed'), number: true}],
+      nodes.map((node) => [el('span', {}, node.node, ' ', age(node)), told(node.relaysUdp), told(node.relaysTcp), told(node.relaysTls),
+        node.bytesRelayed === undefined ? '–' : bytes(node.bytesRelayed)])),
+    el('div', {class: 'causes'}, el('h3', {}, t('refused')),
+      Object.keys(causes).length
+        ? el('ul', {}, ...Object.entries(causes).sort((a, b) => b[1] - a[1]).map(([cause, count]) =>
+          el('li', {}, el('b', {}, t('times', {count: formatNumber(count)})), ' ', hasText(`cause.${cause}`) ? t(`cause.${cause}`) : english(cause))))
+        : el('p', {class: 'soft'}, t('refused.none')))];
+}
+
+const UNITS = /** @type {const} */ (['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte']);
+
+/** @param {number} count */
+function bytes(count) {
+  const size = Math.min(UNITS.length - 1, count < 1 ? 0 : Math.floor(Math.log10(count) / 3));
+  return formatNumber(count / 1000 ** size, {style: 'unit', unit: UNITS[size], unitDisplay: size ? 'short' : 'long', maximumFractionDigits: size ? 1 : 0});
+}
+
+/** @param {DashboardData} seen */
+export const log = (seen) => seen.log.slice(0, 100).map((line) =>
+  el('li', {},
+    el('time', {class: 'soft', datetime: line.at, title: formatTime(line.at)}, formatLogTime(line.at)), el('span', {}, line.node),
+    el('span', {class: ['warn', 'error'].includes(line.level) ? 'sign care' : 'soft'}, line.level), el('span', {}, line.message)));

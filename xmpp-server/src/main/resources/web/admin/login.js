@@ -1,0 +1,70 @@
+// The login form and its error messages.
+import {el, fill, svg} from '../shared/dom.js';
+import {brand, commandLine, english, toast} from '../shared/components.js';
+import {t} from '../shared/i18n.js';
+import {logIn, ApiError} from './api.js';
+
+/** The message key for each HTTP status. */
+const REFUSED = /** @type {Record<number, string>} */ ({
+  401: 'login.wrong', 403: 'login.no-administrator', 429: 'login.too-often', 0: 'login.no-answer'});
+
+/**
+ * Shows the form, and calls `then` after a successful login.
+ * @param {HTMLElement} page
+ * @param {{ended: boolean, then: () => void}} how `ended` if a session has just expired
+ */
+export function showLogin(page, {ended, then}) {
+  document.title = `${t('login')} · Trestle`;
+  const name = el('input', {id: 'name', name: 'user', autocomplete: 'username', autocapitalize: 'none', spellcheck: 'false',
+    required: true, 'aria-describedby': 'name-hint'});
+  const password = el('input', {id: 'password', name: 'password', type: 'password', autocomplete: 'current-password', required: true,
+    'aria-describedby': 'wrong'});
+  const wrong = el('p', {class: 'wrong', id: 'wrong', role: 'alert'});
+  const go = el('button', {class: 'button main'}, t('login'));
+
+  /** @param {SubmitEvent} event */
+  async function submit(event) {
+    event.preventDefault();
+    go.disabled = true;
+    password.removeAttribute('aria-invalid');
+    fill(wrong);
+    try {
+      const {note} = await logIn(name.value.trim(), password.value);
+      then();
+      if (note) toast(t('login.here'));
+    } catch (refused) {
+      const status = refused instanceof ApiError ? refused.status : 0;
+      const words = /** @type {Error} */ (refused).message;
+      fill(wrong, REFUSED[status] ? t(REFUSED[status]) : words, status === 403 && el('p', {}, english(words)));
+      if (status === 401) password.setAttribute('aria-invalid', 'true');
+      password.select();
+    } finally {
+      go.disabled = false;
+    }
+  }
+
+  fill(page,
+    el('div', {class: 'yard'},
+      el('div', {class: 'head'}, brand(), el('span', {class: 'soft cut'}, el('bdi', {}, location.host))),
+      el('div', {class: 'under'}, steel(),
+        el('form', {class: 'hang', onsubmit: submit},
+          el('h1', {class: 'unseen'}, t('login')),
+          ended && el('div', {class: 'notice rest', role: 'status'},
+            el('h2', {class: 'sign'}, t('login.ended')), el('p', {class: 'small'}, t('login.ended.why'))),
+          el('div', {class: 'field'}, el('label', {for: 'name'}, t('login.name')), name,
+            el('span', {class: 'hint', id: 'name-hint'}, t('login.name.hint'))),
+          el('div', {class: 'field'}, el('label', {for: 'password'}, t('login.password')), password, wrong),
+          go,
+          el('details', {class: 'small'}, el('summary', {}, t('login.none')), el('p', {}, t('login.none.why')), commandLine('trestle user add admin admin')),
+          el('nav', {class: 'links', 'aria-label': t('for-guests')}, el('a', {href: '/join'}, t('join')), el('a', {href: '/relay-check'}, t('check-network')))))));
+  name.focus();
+}
+
+const steel = () =>
+  svg('svg', {'aria-hidden': 'true'},
+    svg('defs', {},
+      svg('pattern', {id: 'bents', width: 260, height: 960, patternUnits: 'userSpaceOnUse', x: '50%'},
+        svg('path', {class: 'steel', d: 'M-12 10-60 960M12 10 60 960M248 10 200 960M272 10 320 960M16 40 228 300M244 40 32 300'
+          + 'M30 330 216 600M230 330 44 600M-20 315H280M-20 615H280'}))),
+    svg('rect', {width: '100%', height: '100%', fill: 'url(#bents)'}),
+    svg('rect', {class: 'beam', width: '100%', height: 10}));

@@ -1,0 +1,88 @@
+// Summarizes the results of the network check and suggests remedies.
+import {formatList, formatTime, t} from '../../shared/i18n.js';
+
+/**
+ * @typedef {{kind: 'udp' | 'tcp' | 'tls', port: number, url: string}} Way
+ * @typedef {{host: string, ways: Way[]}} Relay
+ * @typedef {Way & {host: string, outcome: import('./probe.js').Outcome | null}} Attempt the outcome is null while the probe runs
+ *
+ * @typedef {object} TransportResult the combined result of all relays for one transport and port
+ * @property {'udp' | 'tcp' | 'tls'} kind
+ * @property {number} port
+ * @property {'going' | 'open' | 'closed'} is
+ * @property {number} millis
+ */
+
+/**
+ * Groups the probes by transport and port, best first.
+ * @param {Attempt[]} tries
+ * @returns {TransportResult[]}
+ */
+export function groupByTransport(tries) {
+  const keys = [...new Set(tries.map(({kind, port}) => `${kind} ${port}`))];
+  return keys.map((key) => {
+    const all = tries.filter(({kind, port}) => `${kind} ${port}` === key);
+    const open = all.filter((each) => each.outcome?.open);
+    return {kind: all[0].kind, port: all[0].port, millis: Math.min(...open.map((each) => each.outcome?.millis ?? 0)),
+      is: open.length ? /** @type {const} */ ('open') : all.some((each) => !each.outcome) ? /** @type {const} */ ('going') : /** @type {const} */ ('closed')};
+  }).sort((a, b) => ['udp', 'tcp', 'tls'].indexOf(a.kind) - ['udp', 'tcp', 'tls'].indexOf(b.kind) || a.port - b.port);
+}
+
+/** @param {{kind: string, port: number}} way */
+export const transportName = ({kind, port}) => `${kind === 'udp' ? 'UDP' : 'TCP'} ${port}${kind === 'tls' ? ' (TLS)' : ''}`;
+
+/**
+ * @param {Attempt[]} tries
+ * @returns {{sign: import('../../shared/components.js').Sign, title: string, lead: string, letter: string}}
+ */
+export function summarize(tries) {
+  const all = groupByTransport(tries);
+  const open = all.filter((track) => track.is === 'open');
+  const closed = all.filter((track) => track.is === 'closed');
+  const refused = tries.some((each) => each.outcome?.cause === 'refused');
+  const udp = open.some((track) => track.kind === 'udp');
+  if (all.some((track) => track.is === 'going')) {
+    return {sign: 'rest', title: t('check.going'), lead: t('check.going.lead'), letter: ''};
+  }
+  if (udp) {
+    const down = dead(tries);
+    return {sign: 'well', title: t('check.good'), letter: '',
+      lead: down.length ? t('check.good.but', {relays: formatList(down)}) : t(closed.length ? 'check.good.some' : 'check.good.lead', {ways: formatList(closed.map(transportName))})};
+  }
+  if (open.length) {
+    return {sign: 'care', title: t('check.slow'), lead: t('check.slow.lead', {ways: formatList(open.map(transportName))}), letter: letter('check.letter.slow', tries, all)};
+  }
+  return refused
+    ? {sign: 'stop', title: t('check.refused'), lead: t('check.refused.lead'), letter: ''}
+    : {sign: 'stop', title: t('check.nothing'), lead: t('check.nothing.lead'), letter: letter('check.letter.nothing', tries, all)};
+}
+
+/**
+ * Returns the relays that no transport reached.
+ * @param {Attempt[]} tries
+ */
+const dead = (tries) => [...new Set(tries.map((each) => each.host))]
+  .filter((host) => tries.every((each) => each.host !== host || !each.outcome?.open));
+
+/**
+ * Composes the request to the network administrator.
+ * @param {string} begin
+ * @param {Attempt[]} tries
+ * @param {TransportResult[]} all
+ */
+const letter = (begin, tries, all) =>
+  [t(begin), t('check.letter.allow'), all.filter((track) => track.is === 'closed').map((track) => `  ${transportName(track)}`).join('\n'),
+    t('check.letter.to'), [...new Set(tries.map((each) => `  ${each.host}`))].join('\n'), t('check.letter.end')].join('\n\n');
+
+/**
+ * Composes the full report.
+ * @param {Attempt[]} tries
+ * @param {string} address as the server sees it
+ */
+export const report = (tries, address) =>
+  [t('check.report', {time: formatTime(Date.now()), server: location.host}), t('check.address', {address}), navigator.userAgent, '',
+    ...tries.map((each) => `${each.host} ${transportName(each)}: ${outcomeText(each)}${each.outcome?.detail ? ` (${each.outcome.detail})` : ''}`)].join('\n');
+
+/** @param {Attempt} each */
+export const outcomeText = ({outcome}) =>
+  (!outcome ? t('check.is.going') : outcome.open ? t('millis', {count: outcome.millis}) : t(`check.is.${outcome.cause}`));

@@ -1,0 +1,54 @@
+// Selects the relays for a call (XEP-0215) and checks that one of them grants an allocation.
+
+const SERVICES = 'urn:xmpp:extdisco:2';
+/** The timeout in milliseconds. The browser normally gives up earlier. */
+const TIMEOUT_MILLIS = 40_000;
+
+/**
+ * @typedef {{cause: 'network' | 'relay' | 'media' | 'login' | 'bridge', code: number}} Verdict why joining failed:
+ *     `network`: no relay responded; `relay`: they refused with this code; `media`: no peer was reached; `login`: the
+ *     XMPP login failed; `bridge`: the call refused the guest
+ */
+
+/**
+ * Returns the nearest relay for each transport, plus a fallback. More would slow down call setup.
+ * @param {Element} answer
+ * @returns {RTCIceServer[]}
+ */
+export function selectIceServers(answer) {
+  /** @param {Element} service */
+  const read = (service) => {
+    /** @param {string} name */
+    const of = (name) => service.getAttribute(name) ?? '';
+    const host = of('host').includes(':') ? `[${of('host')}]` : of('host');
+    return {type: of('type'), transport: of('transport') || 'udp', host, port: of('port'), username: of('username'), credential: of('password')};
+  };
+  const relays = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
+  const [nearest, second] = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
+  const tls = relays.filter(({type}) => type === 'turns').slice(0, 2);
+  const tcp = relays.find(({type, transport}) => type === 'turn' && transport === 'tcp');
+  return [nearest, second, tcp, ...tls].flatMap((each) => (each
+    ? [{urls: `${each.type}:${each.host}:${each.port}?transport=${each.transport}`, username: each.username, credential: each.credential}] : []));
+}
+
+/**
+ * Requests an allocation from the relays, and resolves to null if one succeeds.
+ * @param {RTCIceServer[]} iceServers
+ * @returns {Promise<Verdict | null>}
+ */
+export function checkRelays(iceServers) {
+  if (!iceServers.length) return Promise.resolve(null); // All connections are direct.
+  const connection = new RTCPeerConnection({iceServers, iceTransportPolicy: 'relay'});
+  let refusal = 0;
+  /** @type {Promise<Verdict | null>} */
+  const verdict = new Promise((done) => {
+    const none = () => done(refusal ? {cause: 'relay', code: refusal} : {cause: 'network', code: 0});
+    connection.addEventListener('icecandidate', ({candidate}) => (candidate?.candidate ? done(null) : candidate || none()));
+    // 701 means no response; codes below 700 come from the relay.
+    connection.addEventListener('icecandidateerror', ({errorCode}) => { if (errorCode < 700) refusal = errorCode; });
+    setTimeout(none, TIMEOUT_MILLIS);
+  });
+  connection.createDataChannel('check');
+  connection.setLocalDescription();
+  return verdict.finally(() => connection.close());
+}

@@ -1,0 +1,112 @@
+// Localization. Each text is a whole sentence with named placeholders: {"lost": "{node} is lost"}.
+
+const LANGUAGES = ['en', 'fr', 'zh-Hant', 'ar'];
+const RIGHT_TO_LEFT = ['ar'];
+
+/** @type {Record<string, string>} */
+let texts = {};
+let language = 'en';
+
+/**
+ * Returns the user's most preferred supported language.
+ * @param {readonly string[]} wanted the browser's language tags: `fr-CA`, `zh-TW`
+ */
+export function pickLanguage(wanted) {
+  for (const each of wanted) {
+    const found = LANGUAGES.find((known) => known.split('-')[0] === each.toLowerCase().split('-')[0]);
+    if (found) return found;
+  }
+  return 'en';
+}
+
+/**
+ * Adds the texts of one directory, and sets the document's language and direction.
+ * @param {string} directory the URL path that contains `texts`, such as `/guest`
+ */
+export async function loadTexts(directory) {
+  language = pickLanguage(navigator.languages);
+  const [english, own] = await Promise.all([load(directory, 'en'), language === 'en' ? {} : load(directory, language)]);
+  texts = {...texts, ...english, ...own};
+  document.documentElement.lang = language;
+  document.documentElement.dir = RIGHT_TO_LEFT.includes(language) ? 'rtl' : 'ltr';
+}
+
+/**
+ * @param {string} directory
+ * @param {string} which
+ * @returns {Promise<Record<string, string>>}
+ */
+async function load(directory, which) {
+  const answer = await fetch(`${directory}/texts/${which}.json`);
+  return answer.ok ? answer.json() : {};
+}
+
+/**
+ * Returns the text for a key, with its placeholders filled in.
+ * @param {string} key
+ * @param {Record<string, string | number>} [places]
+ */
+export function t(key, places = {}) {
+  const text = texts[key] ?? key;
+  return text.replace(/\{(\w+)\}/g, (all, name) => (name in places ? isolate(String(places[name])) : all));
+}
+
+/**
+ * Returns whether a text exists for the key.
+ * @param {string} key
+ */
+export const hasText = (key) => key in texts;
+
+/**
+ * Isolates the direction of a value inside a right-to-left sentence (U+2068, U+2069).
+ * @param {string} word
+ */
+const isolate = (word) => (document.documentElement.dir === 'rtl' ? `\u2068${word}\u2069` : word);
+
+/** Arabic uses Latin digits, to match addresses and commands. */
+const locale = () => (language === 'ar' ? 'ar-u-nu-latn' : language);
+
+/**
+ * @param {number} value
+ * @param {Intl.NumberFormatOptions} [how]
+ */
+export const formatNumber = (value, how) => new Intl.NumberFormat(locale(), how).format(value);
+
+/**
+ * Formats a timestamp, omitting the date if it is today.
+ * @param {string | number | Date} at
+ */
+export function formatTime(at) {
+  const date = new Date(at);
+  const today = date.toDateString() === new Date().toDateString();
+  return new Intl.DateTimeFormat(locale(), today ? {timeStyle: 'medium'} : {dateStyle: 'medium', timeStyle: 'short'}).format(date);
+}
+
+/**
+ * Formats the time of day with milliseconds and a fixed width, for log lines.
+ * @param {string} at
+ */
+export const formatLogTime = (at) => new Intl.DateTimeFormat('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3}).format(new Date(at));
+
+const UNITS = /** @type {const} */ ([['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]]);
+
+/**
+ * Formats a duration in its largest unit.
+ * @param {number} seconds
+ */
+export function formatSeconds(seconds) {
+  const [unit, size] = UNITS.find(([, least]) => seconds >= least) ?? UNITS[3];
+  return formatNumber(Math.floor(seconds / size), {style: 'unit', unit, unitDisplay: 'long'});
+}
+
+/**
+ * Formats a duration that may be shorter than a second.
+ * @param {number} millis
+ */
+export const formatMillis = (millis) => (millis < 1000 ? t('millis', {count: millis}) : formatSeconds(millis / 1000));
+
+/**
+ * Formats a list according to the language.
+ * @param {string[]} names
+ */
+export const formatList = (names) => new Intl.ListFormat(locale()).format(names);
