@@ -85,7 +85,7 @@ public final class DoctorMain {
         } catch (ConfigurationException wrong) {
             findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(wrong.getMessage())));
         }
-        DoctorReport verdict = new DoctorReport(findings, List.of());
+        DoctorReport verdict = new DoctorReport(findings);
         return print(json, out, () -> verdict);
     }
 

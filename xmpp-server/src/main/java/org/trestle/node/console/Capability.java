@@ -26,8 +26,8 @@ public interface Capability extends AutoCloseable {
     }
 
     /**
-     * Diagnoses the capability and its dependencies on demand, and returns the problems found. Takes a few seconds at
-     * most, and stops when its thread is interrupted.
+     * Diagnoses the capability and its dependencies on demand, and returns what is verified, what has failed and what
+     * could not be verified. Takes a few seconds at most, and stops when its thread is interrupted.
      */
     default List<Finding> findings() throws ConsoleException {
         return List.of();

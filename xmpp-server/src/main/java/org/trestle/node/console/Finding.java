@@ -4,16 +4,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A current or imminent problem that a subsystem of the node has detected.
+ * The result of one diagnostic check. The constructors create a problem, {@link #verified} records evidence that
+ * something works, and {@link #notVerified} records a check that reached no conclusion.
  *
- * @param layer the layer of the problem; a problem in a lower layer explains problems in higher ones
- * @param stops the functions that fail because of it; empty if everything still works
+ * @param layer the layer of the check; a problem in a lower layer explains problems in higher ones
+ * @param functions the functions that the outcome applies to. A problem without functions is a warning: everything still
+ *     works.
  * @param description the description, with evidence
- * @param remedy the remedy, often a command to run
+ * @param remedy the remedy for a problem, or the way to obtain missing evidence; often a command to run
  * @param mayStop the functions that are attributed to this problem if their credentials are being refused
  */
 public record Finding(
-        Layer layer, Set<ServerFunction> stops, String description, String remedy, Set<ServerFunction> mayStop) {
+        CheckOutcome outcome,
+        Layer layer,
+        Set<ServerFunction> functions,
+        String description,
+        String remedy,
+        Set<ServerFunction> mayStop) {
 
     /** The layers, from lowest to highest. */
     public enum Layer {
@@ -34,19 +41,55 @@ public record Finding(
             .with("layer", Schema.TEXT, finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
             .with("stops", Schema.list(Schema.TEXT), Finding::stopped)
             .with("words", Schema.TEXT, Finding::description)
-            .with("cure", Schema.TEXT, Finding::remedy);
+            .with("cure", Schema.TEXT, Finding::remedy)
+            .with("result", Schema.TEXT, finding -> finding.outcome().jsonName());
 
     public Finding {
-        stops = Set.copyOf(stops);
+        functions = Set.copyOf(functions);
         mayStop = Set.copyOf(mayStop);
     }
 
+    /** Creates a problem that makes the functions {@code stops} fail, or a warning if there are none. */
     public Finding(Layer layer, Set<ServerFunction> stops, String description, String remedy) {
         this(layer, stops, description, remedy, Set.of());
     }
 
+    public Finding(
+            Layer layer, Set<ServerFunction> stops, String description, String remedy, Set<ServerFunction> mayStop) {
+        this(CheckOutcome.FAILED, layer, stops, description, remedy, mayStop);
+    }
+
+    /**
+     * Records what a check has observed to work.
+     *
+     * @param proves the functions that this evidence proves from end to end; empty if it covers only a prerequisite
+     */
+    public static Finding verified(Layer layer, Set<ServerFunction> proves, String evidence) {
+        return new Finding(CheckOutcome.VERIFIED, layer, proves, evidence, "", Set.of());
+    }
+
+    /**
+     * Records a check that reached no conclusion.
+     *
+     * @param inDoubt the functions that must not be reported as working without this check
+     * @param howToVerify what the operator can do to obtain the evidence
+     */
+    public static Finding notVerified(Layer layer, Set<ServerFunction> inDoubt, String reason, String howToVerify) {
+        return new Finding(CheckOutcome.NOT_VERIFIED, layer, inDoubt, reason, howToVerify, Set.of());
+    }
+
+    /** Returns whether this is an outage or a warning. */
+    public boolean isProblem() {
+        return outcome == CheckOutcome.FAILED;
+    }
+
+    /** Returns the functions that fail because of this finding. */
+    public Set<ServerFunction> stops() {
+        return isProblem() ? functions : Set.of();
+    }
+
     /** Returns the JSON names of the functions that fail. */
     public List<String> stopped() {
-        return stops.stream().sorted().map(ServerFunction::jsonName).toList();
+        return stops().stream().sorted().map(ServerFunction::jsonName).toList();
     }
 }

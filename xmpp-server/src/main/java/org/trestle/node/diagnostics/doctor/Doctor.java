@@ -2,6 +2,7 @@ package org.trestle.node.diagnostics.doctor;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.ServerFunction;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -79,22 +81,30 @@ public final class Doctor implements Capability {
                     ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
         }
         List<Finding> findings = new ArrayList<>();
-        List<String> unknown = new ArrayList<>();
         checks.forEach((name, check) -> {
             try {
                 findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
             } catch (TimeoutException late) {
                 check.cancel(true);
-                unknown.add(name + ": the check timed out");
+                findings.add(incomplete(name, "the check timed out"));
             } catch (ExecutionException failed) {
                 log.warn("the check of {} failed", name, failed);
-                unknown.add(name + ": " + Failures.describe(Failures.cause(failed)));
+                findings.add(incomplete(name, Failures.describe(Failures.cause(failed))));
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
-                unknown.add(name + ": this node is stopping");
+                findings.add(incomplete(name, "this node is stopping"));
             }
         });
-        return new DoctorReport(findings, unknown);
+        return new DoctorReport(findings);
+    }
+
+    /** A check that did not finish might have found any outage, so it leaves every function unverified. */
+    private static Finding incomplete(String check, String reason) {
+        return Finding.notVerified(
+                Finding.Layer.MACHINE,
+                EnumSet.allOf(ServerFunction.class),
+                check + ": " + reason,
+                "run \"xmpp doctor\" again");
     }
 
     @Override

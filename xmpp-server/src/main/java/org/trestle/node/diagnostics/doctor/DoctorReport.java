@@ -3,10 +3,12 @@ package org.trestle.node.diagnostics.doctor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
@@ -15,47 +17,57 @@ import org.trestle.node.console.ServerFunction;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * The result of the doctor: which services work, and why the others do not.
+ * The result of the doctor: which functions are verified, which have failed, and which could not be verified.
  *
- * @param findings ordered with the root cause first: outages before warnings, and lower layers before the layers that
- *     depend on them
- * @param unknown the checks that failed or timed out
+ * @param checks the results of all checks, with the root cause first: outages before warnings, and lower layers before
+ *     the layers that depend on them
  */
-public record DoctorReport(List<Finding> findings, List<String> unknown) {
+public record DoctorReport(List<Finding> checks) {
     private static final Comparator<Finding> CAUSE_FIRST = Comparator.comparing(
-                    (Finding finding) -> finding.stops().isEmpty())
+                    Finding::outcome, Comparator.<CheckOutcome>reverseOrder())
+            .thenComparing(finding -> finding.functions().isEmpty())
             .thenComparing(Finding::layer)
             .thenComparing(finding ->
-                    finding.stops().stream().min(Comparator.naturalOrder()).orElse(ServerFunction.MEDIA));
+                    finding.functions().stream().min(Comparator.naturalOrder()).orElse(ServerFunction.MEDIA));
 
-    /** @param because null if the service works */
-    private record Answer(ServerFunction purpose, @Nullable Finding because) {}
+    /** @param because the check that decides the outcome; null if no check covers the function */
+    private record Answer(
+            ServerFunction function,
+            CheckOutcome outcome,
+            @Nullable Finding because) {}
 
     private static final Fields<Answer> ANSWER = Fields.<Answer>of()
-            .with("question", Schema.TEXT, answer -> answer.purpose().jsonName())
-            .with("works", Schema.FLAG, answer -> answer.because() == null)
-            .optional("because", Finding.FIELDS, Answer::because);
+            .with("question", Schema.TEXT, answer -> answer.function().jsonName())
+            .with("works", Schema.FLAG, answer -> answer.outcome() == CheckOutcome.VERIFIED)
+            .optional(
+                    "because",
+                    Finding.FIELDS,
+                    answer -> answer.outcome() == CheckOutcome.VERIFIED ? null : answer.because());
 
     public static final Fields<DoctorReport> FIELDS = Fields.<DoctorReport>of()
-            .with("success", Schema.FLAG, DoctorReport::works)
+            .with("success", Schema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
             .with("cause", Schema.TEXT, DoctorReport::headline)
             .with("answers", Schema.list(ANSWER), DoctorReport::answers)
-            .with("findings", Schema.list(Finding.FIELDS), DoctorReport::findings)
-            .with("unknown", Schema.list(Schema.TEXT), DoctorReport::unknown)
+            .with("findings", Schema.list(Finding.FIELDS), report -> report.with(CheckOutcome.FAILED))
+            .with(
+                    "unknown",
+                    Schema.list(Schema.TEXT),
+                    report -> report.with(CheckOutcome.NOT_VERIFIED).stream()
+                            .map(Finding::description)
+                            .toList())
             .withText(DoctorReport::text)
-            .exit(verdict -> verdict.works() ? 0 : 1);
+            .exit(report -> report.outcome() == CheckOutcome.FAILED ? 1 : 0);
 
     public DoctorReport {
-        Set<ServerFunction> refused = findings.stream()
+        Set<ServerFunction> refused = checks.stream()
                 .filter(finding -> finding.layer() == Layer.LOGIN)
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
-        findings = findings.stream()
+        checks = checks.stream()
                 .map(finding -> explaining(finding, refused))
                 .distinct()
                 .sorted(CAUSE_FIRST)
                 .toList();
-        unknown = List.copyOf(unknown);
     }
 
     /** Promotes a finding that may explain refused credentials to a cause of that outage. */
@@ -67,71 +79,82 @@ public record DoctorReport(List<Finding> findings, List<String> unknown) {
                 : new Finding(finding.layer(), explained, finding.description(), finding.remedy());
     }
 
-    boolean works() {
-        return findings.stream().allMatch(finding -> finding.stops().isEmpty());
+    private CheckOutcome outcome() {
+        return CheckOutcome.worst(answers().stream().map(Answer::outcome));
+    }
+
+    private List<Finding> with(CheckOutcome outcome) {
+        return checks.stream().filter(check -> check.outcome() == outcome).toList();
     }
 
     private List<Answer> answers() {
         return Stream.of(ServerFunction.values())
-                .map(purpose -> new Answer(purpose, because(purpose)))
+                .map(function -> checks.stream()
+                        .filter(check -> check.functions().contains(function))
+                        .findFirst()
+                        .map(worst -> new Answer(function, worst.outcome(), worst))
+                        .orElse(new Answer(function, CheckOutcome.VERIFIED, null)))
                 .toList();
     }
 
-    private @Nullable Finding because(ServerFunction purpose) {
-        return findings.stream()
-                .filter(finding -> finding.stops().contains(purpose))
-                .findFirst()
-                .orElse(null);
+    /** Returns the check that the first line reports: the root cause, or else the first missing evidence. */
+    private Optional<Finding> leading() {
+        return checks.stream()
+                .filter(check -> check.isProblem()
+                        || (check.outcome() == CheckOutcome.NOT_VERIFIED
+                                && !check.functions().isEmpty()))
+                .findFirst();
     }
 
     private String headline() {
-        if (!findings.isEmpty()) {
-            return findings.get(0).description();
-        }
-        String all = Stream.of(ServerFunction.values())
-                .map(ServerFunction::description)
-                .collect(Collectors.joining(", "));
-        return unknown.isEmpty() ? all : "no problem was found, but some checks could not be completed";
+        return leading()
+                .map(Finding::description)
+                .orElseGet(() -> answers().stream()
+                        .map(answer -> answer.function().description())
+                        .collect(Collectors.joining(", ")));
     }
 
     private String text() {
-        StringBuilder text = new StringBuilder();
-        text.append(!works() ? "FAILURE: " : findings.isEmpty() ? "SUCCESS: " : "WARNING: ")
-                .append(TerminalEscaper.of(headline()))
-                .append('\n');
+        boolean isWarning =
+                outcome() != CheckOutcome.FAILED && !with(CheckOutcome.FAILED).isEmpty();
+        StringBuilder text =
+                new StringBuilder(isWarning ? "WARNING: " : outcome().prefix());
         List<Finding> printed = new ArrayList<>();
-        if (!findings.isEmpty()) {
-            appendRemedy(text, findings.get(0));
-            printed.add(findings.get(0));
-        }
+        leading()
+                .ifPresentOrElse(
+                        first -> append(text, first, printed),
+                        () -> text.append(headline()).append('\n'));
         for (Answer answer : answers()) {
+            text.append(marker(answer.outcome())).append(answer.function().description());
             Finding because = answer.because();
-            text.append(because == null ? "yes  " : "no   ")
-                    .append(answer.purpose().description());
-            if (because != null && !printed.contains(because)) {
-                text.append(": ").append(TerminalEscaper.of(because.description()));
-            }
-            text.append('\n');
-            if (because != null && !printed.contains(because)) {
-                appendRemedy(text, because);
-                printed.add(because);
+            if (because == null || printed.contains(because)) {
+                text.append('\n');
+            } else {
+                append(text.append(": "), because, printed);
             }
         }
-        findings.stream().filter(finding -> !printed.contains(finding)).forEach(finding -> {
-            text.append("also: ")
-                    .append(TerminalEscaper.of(finding.description()))
-                    .append('\n');
-            appendRemedy(text, finding);
-        });
-        unknown.forEach(part ->
-                text.append("not checked: ").append(TerminalEscaper.of(part)).append('\n'));
+        for (Finding check : checks) {
+            if (!printed.contains(check) && check.outcome() != CheckOutcome.VERIFIED) {
+                append(text.append(check.isProblem() ? "also: " : "not verified: "), check, printed);
+            }
+        }
         return text.toString();
     }
 
-    private static void appendRemedy(StringBuilder text, Finding finding) {
+    private static String marker(CheckOutcome outcome) {
+        return switch (outcome) {
+            case VERIFIED -> "yes  ";
+            case NOT_VERIFIED -> "?    ";
+            case FAILED -> "no   ";
+        };
+    }
+
+    private static void append(StringBuilder text, Finding finding, List<Finding> printed) {
+        text.append(TerminalEscaper.of(finding.description())).append('\n');
         finding.remedy()
                 .lines()
                 .forEach(line ->
                         text.append("  ").append(TerminalEscaper.of(line)).append('\n'));
+        printed.add(finding);
     }
 }
