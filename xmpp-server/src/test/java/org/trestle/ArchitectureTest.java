@@ -5,6 +5,7 @@ import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
     private static final String MUC = "org.trestle.xmpp.feature.muc";
+    private static final String STREAM = "org.trestle.xmpp.stream";
 
     @Test
     void keepsTheHouseRules() {
@@ -26,6 +27,10 @@ final class ArchitectureTest {
                         "org.trestle.xmpp.jid..",
                         "org.trestle.xmpp.xml..",
                         "org.trestle.xmpp.stanza..")
+                .keepsOut(STREAM + ".*..", STREAM)
+                .keepsOut(STREAM + ".c2s", STREAM + ".transport..", STREAM + ".component")
+                .keepsOut(STREAM + ".component", STREAM + ".transport..", STREAM + ".c2s")
+                .keepsOut(STREAM + ".transport.tcp", STREAM + ".transport.websocket", STREAM + ".transport.bosh")
                 .keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
                 .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance")
                 .keepsOut("org.trestle.xmpp.session..", "org.trestle.xmpp.stream..")

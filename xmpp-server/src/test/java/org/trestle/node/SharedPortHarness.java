@@ -56,14 +56,14 @@ import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.probe.RelayProbe;
 import org.trestle.turn.probe.RelayProbeResult;
 import org.trestle.turn.relay.AlternateServers;
-import org.trestle.xmpp.stream.ClientListener;
-import org.trestle.xmpp.stream.ClientSettings;
 import org.trestle.xmpp.stream.FakeHost;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamServer;
 import org.trestle.xmpp.stream.TestCertificate;
 import org.trestle.xmpp.stream.WireClient;
-import org.trestle.xmpp.stream.XmppTls;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** A shared port with real streams, a real relay and real sockets. */
 abstract class SharedPortHarness {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebStreams;
 
 /**
  * Serves BOSH at {@code /http-bind} (XEP-0124, XEP-0206).

@@ -10,7 +10,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.xmpp.feature.hostmeta.HostMeta;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Link;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Relation;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebStreams;
 
 /**
  * Serves {@code /.well-known/host-meta} in XML and JSON (XEP-0156). The links point to the host that the client

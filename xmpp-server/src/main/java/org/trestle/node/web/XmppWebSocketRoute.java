@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.xmpp.stream.WebClient;
 import org.trestle.xmpp.stream.WebQuery;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.transport.WebClient;
 
 /** Serves XMPP over WebSocket at {@code /xmpp-websocket} (RFC 7395). */
 public final class XmppWebSocketRoute implements HttpRoute {

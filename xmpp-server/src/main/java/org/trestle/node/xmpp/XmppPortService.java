@@ -11,7 +11,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.port.PortService;
-import org.trestle.xmpp.stream.XmppTls;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /**
  * Serves XMPP clients on the shared port.

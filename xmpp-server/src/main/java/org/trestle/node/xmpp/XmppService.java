@@ -30,7 +30,7 @@ import org.trestle.xmpp.server.OnlineEndpoint;
 import org.trestle.xmpp.server.RedirectTargets;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebStreams;
 import org.trestle.xmpp.xml.Element;
 
 /**

@@ -20,11 +20,11 @@ import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.server.XmppSettings;
 import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ClientSettings;
-import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamLimits;
-import org.trestle.xmpp.stream.XmppTls;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentSettings;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 import org.trestle.xmpp.xml.XmlLimits;
 
 /** Converts the node's configuration to the settings of the XMPP server. */

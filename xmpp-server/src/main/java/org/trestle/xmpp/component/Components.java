@@ -20,11 +20,11 @@ import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.PendingUnbinds;
 import org.trestle.xmpp.session.SessionContext;
-import org.trestle.xmpp.stream.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.ComponentHost;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ComponentHost;
 
 /**
  * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as

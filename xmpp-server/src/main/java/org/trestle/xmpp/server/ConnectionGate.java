@@ -8,8 +8,8 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.stream.StreamServer;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 
 /**
  * Refuses new connections while this node is starting, fenced, draining or stopping. The client and component ports are

@@ -31,11 +31,11 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stream.ClientListener;
-import org.trestle.xmpp.stream.ComponentListener;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamServer;
-import org.trestle.xmpp.stream.WebStreams;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.xml.Element;
 
 /**

@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ClientSettings;
-import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /**
  * The settings of a node's XMPP server.

@@ -19,11 +19,11 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamManagement;
 import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 

@@ -13,8 +13,8 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.BindResult;
 
 /**
  * Binds resources (RFC 6120 7), with one log entry per binding. The {@link ConflictPolicy} decides what happens if a

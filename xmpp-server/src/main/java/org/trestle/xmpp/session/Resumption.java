@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamManagement;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 

@@ -22,8 +22,8 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /**
  * Moves sessions from other nodes to this one, either because the client resumes here or because this node adopts a

@@ -26,12 +26,12 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.LoginListener;
-import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.StreamHost;
 import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.stream.c2s.StreamHost;
 import org.trestle.xmpp.xml.Element;
 
 /**

@@ -15,13 +15,13 @@ import org.trestle.xmpp.xml.StartTag;
  * @param lang the language of the stream, or null
  * @param error the reason why the header is invalid, or null
  */
-record ClientHeader(
+public record ClientHeader(
         @Nullable String domain,
         @Nullable String from,
         @Nullable String lang,
         @Nullable StreamError error) {
 
-    static ClientHeader read(StartTag tag) {
+    public static ClientHeader read(StartTag tag) {
         String to = tag.attribute("to");
         String domain = domain(to);
         String fromText = tag.attribute("from");
@@ -38,7 +38,7 @@ record ClientHeader(
     }
 
     /** Returns the canonical domain, or null if the text is not a domain. */
-    static @Nullable String domain(@Nullable String text) {
+    public static @Nullable String domain(@Nullable String text) {
         return text != null && Jid.parse(text) instanceof DomainJid jid && jid.resource() == null ? jid.domain() : null;
     }
 
@@ -46,7 +46,7 @@ record ClientHeader(
      * Checks the element name and the namespaces of a header against the expected content namespace. Returns null if
      * they are valid.
      */
-    static @Nullable StreamError nameError(StartTag tag, String content) {
+    public static @Nullable StreamError nameError(StartTag tag, String content) {
         if (!tag.namespace().equals(Namespaces.STREAM)) {
             return StreamError.of(
                     Condition.INVALID_NAMESPACE,

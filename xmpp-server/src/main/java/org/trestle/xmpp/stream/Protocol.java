@@ -8,7 +8,7 @@ import org.trestle.xmpp.xml.Token;
  * The behavior of one kind of stream: how it is negotiated, and which elements it accepts. Called on the stream's event
  * loop.
  */
-interface Protocol {
+public interface Protocol {
 
     /** Handles the header with which the peer opens or restarts the stream. */
     void header(StartTag tag);

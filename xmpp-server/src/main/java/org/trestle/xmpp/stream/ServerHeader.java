@@ -9,19 +9,19 @@ import org.trestle.xmpp.xml.Namespaces;
  * @param content the namespace of the stanzas
  * @param versioned whether the header has a version, and is therefore followed by features
  */
-record ServerHeader(
+public record ServerHeader(
         String content,
         String id,
         @Nullable String from,
         @Nullable String to,
         boolean versioned) {
 
-    static ServerHeader toClient(String id, @Nullable String from, @Nullable String to) {
+    public static ServerHeader toClient(String id, @Nullable String from, @Nullable String to) {
         return new ServerHeader(Namespaces.CLIENT, id, from, to, true);
     }
 
     /** Creates the header for a component, which chooses the namespace (XEP-0114 3). */
-    static ServerHeader toComponent(String id, @Nullable String from, String content) {
+    public static ServerHeader toComponent(String id, @Nullable String from, String content) {
         return new ServerHeader(content, id, from, null, false);
     }
 }

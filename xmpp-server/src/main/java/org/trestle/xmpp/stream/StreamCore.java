@@ -25,7 +25,7 @@ import org.trestle.xmpp.xml.Token;
  * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Internal errors are caught here at the latest, so that they
  * close only one stream.
  */
-final class StreamCore implements XmppStream {
+public final class StreamCore implements XmppStream {
     private static final Logger LOG = LoggerFactory.getLogger(StreamCore.class);
 
     private enum Phase {
@@ -58,7 +58,7 @@ final class StreamCore implements XmppStream {
     private boolean abandoned;
     private volatile boolean endedByPeer;
 
-    StreamCore(
+    public StreamCore(
             StreamTransport transport,
             StreamLimits limits,
             StreamCounters counters,
@@ -74,12 +74,12 @@ final class StreamCore implements XmppStream {
     // Events from the transport.
 
     /** Starts the authentication timeout for a new connection. */
-    void connected() {
+    public void connected() {
         tasks.deadline(limits.authentication(), this::timedOut);
     }
 
     /** Handles a token from the peer. */
-    void receive(Token token) {
+    public void receive(Token token) {
         if (phase == Phase.CLOSED) {
             return; // The stream was dropped while more input was buffered.
         }
@@ -117,7 +117,7 @@ final class StreamCore implements XmppStream {
     }
 
     /** Notifies the listener that the output buffer has drained. */
-    void writableAgain() {
+    public void writableAgain() {
         StreamListener current = listener;
         if (!hasEnded() && current != null) {
             current.writable();
@@ -125,7 +125,7 @@ final class StreamCore implements XmppStream {
     }
 
     /** Handles the end of the connection. */
-    void disconnected() {
+    public void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !hasEnded();
         boolean parted = phase == Phase.PARTING;
@@ -136,12 +136,12 @@ final class StreamCore implements XmppStream {
     }
 
     /** Queues a task behind those that already wait on the event loop. */
-    void later(Runnable task) {
+    public void later(Runnable task) {
         tasks.later(task);
     }
 
     /** Logs an internal error and closes the stream. */
-    void failed(Throwable cause) {
+    public void failed(Throwable cause) {
         counters.count(Event.INTERNAL_ERROR);
         LOG.error("closing a stream: internal error: peer={}", peer(), cause);
         close(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
@@ -153,22 +153,22 @@ final class StreamCore implements XmppStream {
         return phase == Phase.OPEN;
     }
 
-    boolean hasEnded() {
+    public boolean hasEnded() {
         return phase == Phase.PARTING || phase == Phase.CLOSING || phase == Phase.CLOSED;
     }
 
-    TransportSecurity security() {
+    public TransportSecurity security() {
         return transport.security();
     }
 
     /** Includes the token only if the client has authenticated with it. */
     @Override
     public WebQuery query() {
-        WebQuery parameters = transport.security() instanceof WebClient client ? client.query() : WebQuery.NONE;
+        WebQuery parameters = transport.security().query();
         return byToken ? parameters : parameters.withoutToken();
     }
 
-    void count(Event event) {
+    public void count(Event event) {
         counters.count(event);
     }
 
@@ -177,33 +177,33 @@ final class StreamCore implements XmppStream {
      *
      * @param features null if this kind of stream has no features
      */
-    void sendHeader(ServerHeader header, @Nullable List<Element> features) {
+    public void sendHeader(ServerHeader header, @Nullable List<Element> features) {
         headerSent = true;
         transport.open(header, features);
     }
 
     /** Sends an element that declares its own namespace. */
-    void sendXml(String xml) {
+    public void sendXml(String xml) {
         if (!hasEnded()) {
             transport.sendXml(xml);
         }
     }
 
     /** Sends a reply from the stream layer, even before the stream is open. Does nothing for null. */
-    void answer(@Nullable Stanza stanza) {
+    public void answer(@Nullable Stanza stanza) {
         if (stanza != null) {
             write(stanza);
         }
     }
 
     /** Restarts the stream, so that the peer must send a new header. */
-    void restart() {
+    public void restart() {
         transport.restart();
         id = StreamXml.newId();
         headerSent = false;
     }
 
-    void authenticated(@Nullable Instant until) {
+    public void authenticated(@Nullable Instant until) {
         authenticated(until, false);
     }
 
@@ -212,21 +212,21 @@ final class StreamCore implements XmppStream {
      *
      * @param until see {@link #validUntil}
      */
-    void authenticated(@Nullable Instant until, boolean token) {
+    public void authenticated(@Nullable Instant until, boolean token) {
         validUntil = until;
         byToken = token;
         counters.count(Event.AUTHENTICATED);
         transport.authenticated();
     }
 
-    void largestStanza(int bytes) {
+    public void largestStanza(int bytes) {
         transport.raiseStanzaLimit(bytes);
     }
 
     /**
      * Suspends input until the stage completes, passes its result to {@code then} on the event loop, and resumes input.
      */
-    <T> void await(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> then) {
+    public <T> void await(CompletionStage<T> stage, BiConsumer<@Nullable T, @Nullable Throwable> then) {
         transport.suspendInput();
         protocol.awaits(stage);
         stage.whenComplete((value, error) -> tasks.run(() -> {
@@ -241,7 +241,7 @@ final class StreamCore implements XmppStream {
      * @param answer sends the success response, which the queued stanzas then follow
      * @return false if the stream has already ended, in which case the listener is notified
      */
-    boolean open(StreamListener sessionListener, Runnable answer) {
+    public boolean open(StreamListener sessionListener, Runnable answer) {
         if (hasEnded()) {
             if (!abandoned) {
                 sessionListener.broken();
@@ -265,7 +265,7 @@ final class StreamCore implements XmppStream {
 
     /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
     @Nullable
-    Stanza read(StanzaReader reader, Token.Child child) {
+    public Stanza read(StanzaReader reader, Token.Child child) {
         StanzaParseResult reading = reader.read(child);
         if (reading instanceof StanzaParseResult.Valid valid) {
             counters.count(Event.STANZA_RECEIVED);
@@ -289,7 +289,7 @@ final class StreamCore implements XmppStream {
 
     /** Returns the attached listener, or null before the stream is open and after it has ended. */
     @Nullable
-    StreamListener listener() {
+    public StreamListener listener() {
         return listener;
     }
 
@@ -408,7 +408,7 @@ final class StreamCore implements XmppStream {
 
     @Override
     public void requestAcknowledgement() {
-        sendXml(StreamManagementFeature.REQUEST);
+        sendXml(StreamXml.ACK_REQUEST);
     }
 
     @Override
@@ -466,7 +466,7 @@ final class StreamCore implements XmppStream {
         if (phase == Phase.OPEN && management != null && management.isEnabled()) {
             management.ending();
             if (!endedByPeer) {
-                sendXml(StreamManagementFeature.acknowledgement(management.handled()));
+                sendXml(StreamXml.acknowledgement(management.handled()));
             }
         }
     }

@@ -28,7 +28,7 @@ public final class StreamCounters {
 
     private final EventCounters<Event> counts = new EventCounters<>(Event.class);
 
-    void count(Event event) {
+    public void count(Event event) {
         counts.count(event);
     }
 

@@ -20,7 +20,7 @@ public final class StreamEndpoint {
     private final Set<StreamCore> open = ConcurrentHashMap.newKeySet();
     private final Admission admission;
 
-    StreamEndpoint(StreamLimits limits, HandshakeGate gate) {
+    public StreamEndpoint(StreamLimits limits, HandshakeGate gate) {
         this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
     }
 
@@ -40,7 +40,7 @@ public final class StreamEndpoint {
     }
 
     /** Admits a connection, or returns null if a limit is reached. See {@link Admission#admit}. */
-    Admission.@Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
+    public Admission.@Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
         Admission.Ticket ticket = admission.admit(peer, close);
         if (ticket == null) {
             LOG.debug("connection refused, a limit is reached: peer={}", peer);
@@ -52,12 +52,12 @@ public final class StreamEndpoint {
      * Registers the stream of an admitted connection. Returns false if the endpoint has since closed, so that the
      * caller must end the stream.
      */
-    boolean add(StreamCore stream) {
+    public boolean add(StreamCore stream) {
         open.add(stream);
         return !admission.closed();
     }
 
-    void remove(StreamCore stream) {
+    public void remove(StreamCore stream) {
         open.remove(stream);
     }
 

@@ -19,6 +19,10 @@ public record StreamError(
         @Nullable String host,
         @Nullable Element application) {
 
+    /** Refuses a login for which the node has no capacity at the moment. */
+    public static final StreamError OVERLOADED =
+            of(Condition.RESOURCE_CONSTRAINT, "this node is overloaded; retry later or use another node");
+
     /** The defined conditions (RFC 6120 4.9.3). */
     public enum Condition {
         BAD_FORMAT,

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.stream;
 
+import io.netty.channel.WriteBufferWaterMark;
 import java.time.Duration;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.xml.XmlLimits;
@@ -82,5 +83,10 @@ public record StreamLimits(
             throw new IllegalArgumentException("write limits must be in ascending order: low " + writeLowWater
                     + ", high " + writeHighWater + ", maximum " + maxWaiting);
         }
+    }
+
+    /** Returns the amounts of unsent output at which backpressure ends and begins. */
+    public WriteBufferWaterMark waterMark() {
+        return new WriteBufferWaterMark(writeLowWater, writeHighWater);
     }
 }

@@ -6,7 +6,7 @@ import java.util.function.IntFunction;
 
 /** Redirects the streams of a draining node to other hosts in turn (RFC 6120 4.9.3.19). Thread-safe. */
 public final class StreamRedirector {
-    static final String REASON = "this node is being drained";
+    public static final String REASON = "this node is being drained";
 
     private final IntFunction<List<String>> hosts;
     private final AtomicInteger turn = new AtomicInteger();

@@ -15,7 +15,7 @@ import org.trestle.xmpp.xml.Token;
  * output. TCP uses a single XML document (RFC 6120 4), and WebSocket uses one document per element (RFC 7395). All
  * methods except {@link #loop}, {@link #peer} and {@link #security} must be called on the event loop.
  */
-interface StreamTransport {
+public interface StreamTransport {
 
     EventLoop loop();
 

@@ -10,8 +10,11 @@ import org.trestle.xmpp.xml.XmlWriter;
  * Serializes stream headers, features and errors directly, because they use the prefix {@code stream} or have no end
  * tag. RFC 6120 4.8.5 allows any prefix, but many clients recognize only this one.
  */
-final class StreamXml {
-    static final String END = "</stream:stream>";
+public final class StreamXml {
+    /** Asks the peer for an acknowledgement (XEP-0198 4). */
+    static final String ACK_REQUEST = "<r xmlns='" + Namespaces.STREAM_MANAGEMENT + "'/>";
+
+    public static final String END = "</stream:stream>";
 
     /** The namespace declarations of a stream header, for elements that are sent as separate documents. */
     static final String DECLARATIONS = " xmlns='" + Namespaces.CLIENT + "' xmlns:stream='" + Namespaces.STREAM + "'";
@@ -21,7 +24,7 @@ final class StreamXml {
     private StreamXml() {}
 
     /** Returns an unpredictable stream ID of 128 random bits (RFC 6120 4.7.3). */
-    static String newId() {
+    public static String newId() {
         byte[] bytes = new byte[16];
         RANDOM.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
@@ -31,13 +34,13 @@ final class StreamXml {
      * Returns the server's stream header. A header for a component has no version and therefore no features (XEP-0114
      * 3).
      */
-    static String open(ServerHeader header) {
+    public static String open(ServerHeader header) {
         return "<?xml version='1.0'?><stream:stream xmlns='" + header.content() + "' xmlns:stream='" + Namespaces.STREAM
                 + "'" + attributes(header) + '>';
     }
 
     /** Returns the header attributes that all transports share. */
-    static String attributes(ServerHeader header) {
+    public static String attributes(ServerHeader header) {
         String attributes = XmlWriter.text(
                 Element.of("s", "")
                         .attribute("from", header.from())
@@ -51,7 +54,7 @@ final class StreamXml {
     }
 
     /** Adds the namespace declarations that make an element with the prefix {@code stream} a separate document. */
-    static String standalone(String element) {
+    public static String standalone(String element) {
         int name = "<stream:".length();
         while (Character.isLetter(element.charAt(name))) {
             name++;
@@ -59,7 +62,7 @@ final class StreamXml {
         return element.substring(0, name) + DECLARATIONS + element.substring(name);
     }
 
-    static String error(StreamError error) {
+    public static String error(StreamError error) {
         StringBuilder out = new StringBuilder("<stream:error>");
         for (Element child : error.element().children()) {
             out.append(XmlWriter.text(child, ""));
@@ -67,11 +70,16 @@ final class StreamXml {
         return out.append("</stream:error>").toString();
     }
 
-    static String features(Iterable<Element> features) {
+    public static String features(Iterable<Element> features) {
         StringBuilder out = new StringBuilder("<stream:features>");
         for (Element feature : features) {
             out.append(XmlWriter.text(feature, Namespaces.CLIENT));
         }
         return out.append("</stream:features>").toString();
+    }
+
+    /** Returns the acknowledgement of {@code count} handled stanzas (XEP-0198 4). */
+    public static String acknowledgement(int count) {
+        return "<a xmlns='" + Namespaces.STREAM_MANAGEMENT + "' h='" + Integer.toUnsignedString(count) + "'/>";
     }
 }

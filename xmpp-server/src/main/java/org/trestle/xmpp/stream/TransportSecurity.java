@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslChannel;
 
 /** The TLS state of the connection that carries a stream. */
-interface TransportSecurity {
+public interface TransportSecurity {
 
     /** Whether TLS protects the connection. Thread-safe. */
     boolean isSecured();
@@ -24,4 +24,9 @@ interface TransportSecurity {
      * {@code <starttls/>}.
      */
     boolean startTls(@Nullable String domain);
+
+    /** Returns the query parameters of the URL that the client requested. Only the web transports have any. */
+    default WebQuery query() {
+        return WebQuery.NONE;
+    }
 }

@@ -1,9 +1,7 @@
 /**
- * Client streams (RFC 6120) and component streams (XEP-0114). This package handles a connection until it is
- * authenticated and bound, and also closes it. It calls higher layers only through
- * {@link org.trestle.xmpp.stream.StreamHost}, {@link org.trestle.xmpp.stream.ComponentHost} and
- * {@link org.trestle.xmpp.stream.StreamListener}. It imports {@code jid}, {@code xml}, {@code stanza} and
- * {@code auth.sasl}.
+ * The core of an XMPP stream, independent of its protocol and transport: timeouts, stanza flow, errors and closing (RFC 6120 4).
+ * A {@link org.trestle.xmpp.stream.Protocol} negotiates the stream, and a {@link org.trestle.xmpp.stream.StreamTransport} carries
+ * it. Higher layers see it as an {@link org.trestle.xmpp.stream.XmppStream}. This package imports none of its subpackages.
  */
 @NullMarked
 package org.trestle.xmpp.stream;

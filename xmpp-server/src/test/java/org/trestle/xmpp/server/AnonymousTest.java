@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
 /** Anonymous users (XEP-0175) can exchange stanzas like any other user, and leave no stored data behind. */

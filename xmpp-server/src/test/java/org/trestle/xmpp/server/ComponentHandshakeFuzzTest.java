@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ClientSettings;
-import org.trestle.xmpp.stream.ComponentSettings;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /**
  * Sends arbitrary bytes after a component's stream header to a real server over a socket. The inputs are the corpus or,

@@ -17,8 +17,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.ComponentHandshakeResult;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
 
 final class ComponentsTest {
     private TestCluster cluster;

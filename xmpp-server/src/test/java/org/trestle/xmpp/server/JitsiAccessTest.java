@@ -40,8 +40,8 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.ResumeResult;
 import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
 /** A token is valid only for its own installation and meeting, even if the session moves to another node. */

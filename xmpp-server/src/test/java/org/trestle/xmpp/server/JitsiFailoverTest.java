@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
 /**

@@ -17,8 +17,8 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.BindResult;
 import org.trestle.xmpp.xml.Element;
 
 /** Clients reach Jicofo at a fixed address, regardless of the node to which it is connected. */

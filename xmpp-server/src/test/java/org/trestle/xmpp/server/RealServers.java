@@ -22,9 +22,9 @@ import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ClientSettings;
-import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /** Two complete servers with real sockets and streams. Only the cluster below them is simulated in memory. */
 abstract class RealServers {

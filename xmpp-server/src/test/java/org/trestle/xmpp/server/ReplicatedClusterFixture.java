@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three nodes, each the standby of the previous one. Alice is connected to the first, and Bob to the second. */
 abstract class ReplicatedClusterFixture {

@@ -16,8 +16,8 @@ import org.trestle.xmpp.session.ReservedAddresses;
 import org.trestle.xmpp.session.SessionCapacity;
 import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.BindResult;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 final class SessionCapacityTest {
     private static TestCluster cluster(int nodes, int sessions, int anonymousPerAddress, int claims) throws Exception {

@@ -19,8 +19,8 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.ConflictPolicy;
 import org.trestle.xmpp.session.Setting;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.BindResult;
 
 /** Tests the operator's policies for sessions: resource conflicts, removed domains and redirected clients. */
 final class SessionPoliciesTest {

@@ -24,8 +24,8 @@ import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.BindResult;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.BindResult;
 
 final class SessionsTest {
     private static final Duration LONG = Duration.ofSeconds(60);

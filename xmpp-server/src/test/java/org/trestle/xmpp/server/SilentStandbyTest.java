@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.replication.SessionReplicator;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A node and its standby cannot reach each other, so one of them is about to be declared lost. */
 final class SilentStandbyTest {

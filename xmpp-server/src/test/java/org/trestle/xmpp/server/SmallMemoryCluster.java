@@ -20,7 +20,7 @@ import org.trestle.xmpp.session.SessionLimits;
 import org.trestle.xmpp.session.StreamManagementLimits;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
-import org.trestle.xmpp.stream.ResumeResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three replicating nodes with small memory budgets. Every test must leave all budgets at zero once its peers have gone. */
 abstract class SmallMemoryCluster {

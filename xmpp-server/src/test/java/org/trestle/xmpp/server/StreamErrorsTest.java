@@ -29,10 +29,10 @@ import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.session.SessionLimits;
-import org.trestle.xmpp.stream.ClientSettings;
-import org.trestle.xmpp.stream.ComponentSettings;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentSettings;
 
 /** Provokes each stream error of RFC 6120 4.9.3 and checks that other streams are unaffected. */
 final class StreamErrorsTest {

@@ -18,7 +18,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.BindResult;
+import org.trestle.xmpp.stream.c2s.BindResult;
 
 /** Anonymous users and guests cannot use up what belongs to accounts. */
 final class TemporaryUsersTest extends RoomBudgetFixture {

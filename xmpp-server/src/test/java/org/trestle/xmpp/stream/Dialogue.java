@@ -26,6 +26,15 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentSettings;
+import org.trestle.xmpp.stream.transport.WebClient;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
+import org.trestle.xmpp.stream.transport.websocket.WebSocketTransport;
 
 /**
  * Plays a dialogue against a complete pipeline on an in-memory channel. A line that starts with {@code #} is a comment.

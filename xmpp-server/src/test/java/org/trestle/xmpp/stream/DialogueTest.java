@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.trestle.net.ServerTls;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** Plays every dialogue of {@code src/test/dialogues/stream}: once in whole lines, and once byte by byte. */
 final class DialogueTest {

@@ -15,6 +15,11 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.stream.c2s.StreamHost;
+import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
+import org.trestle.xmpp.stream.component.ComponentHost;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
@@ -28,7 +33,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
     final List<String> received = new ArrayList<>();
 
     /** Completes when a session is notified that its stream has ended. */
-    final CompletableFuture<Void> closed = new CompletableFuture<>();
+    public final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     boolean accepting = true;
 

@@ -8,6 +8,12 @@ import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentSettings;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
 
 /** A peer on an in-memory channel. It measures the memory that the server retains for it. */
 final class HostilePeer {

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.stream.transport.OutputBatcher;
 
 /** Output to a real socket whose peer does not read. */
 final class OutputAccountingTest implements BufferListener {

@@ -45,6 +45,12 @@ import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.StreamCounters.Event;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentSettings;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlLimits;
 

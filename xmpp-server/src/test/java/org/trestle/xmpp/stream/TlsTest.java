@@ -41,6 +41,10 @@ import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.net.ServerTls.Provider;
 import org.trestle.net.TlsExporter;
 import org.trestle.net.Transports;
+import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientSettings;
+import org.trestle.xmpp.stream.transport.tcp.StreamServer;
+import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /** Tests the TLS properties of streams with each TLS provider. */
 @Timeout(240)

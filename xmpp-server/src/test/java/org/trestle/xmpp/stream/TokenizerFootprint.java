@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
 
 /** Measures all arrays and strings that are reachable from a stream's tokenizer. */
 final class TokenizerFootprint {

@@ -1,0 +1,118 @@
+package org.trestle.xmpp.stream.c2s;
+
+import java.net.InetAddress;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.sasl.SaslStep;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaReader;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamError;
+
+/** The state that the {@link StreamFeature}s of one client stream share. Confined to the stream's event loop. */
+final class ClientNegotiation {
+    enum Phase {
+        /** The server waits for a stream header. */
+        HEADER,
+        /** The server waits for STARTTLS or SASL. */
+        UNAUTHENTICATED,
+        /** The server waits for resource binding or resumption. */
+        UNBOUND,
+        /** The stream has a session. */
+        BOUND
+    }
+
+    private final StreamCore stream;
+    private final StreamHost host;
+    private final ClientSettings settings;
+    private final LoginAdmission admission;
+
+    private Phase phase = Phase.HEADER;
+    private StanzaReader reader = StanzaReader.ofClient(null);
+    private @Nullable String domain;
+    private @Nullable BareJid account;
+    /** The number of account deletions at the start of the authentication. */
+    private long deletionsSeen;
+
+    ClientNegotiation(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+        this.stream = stream;
+        this.host = host;
+        this.settings = settings;
+        this.admission = admission;
+    }
+
+    Phase phase() {
+        return phase;
+    }
+
+    /** Returns the stanza reader for the language of the current stream header. */
+    StanzaReader reader() {
+        return reader;
+    }
+
+    /** Returns the domain of the latest accepted stream header. */
+    String domain() {
+        if (domain == null) {
+            throw new IllegalStateException("the client has not sent a valid header yet");
+        }
+        return domain;
+    }
+
+    /** Returns the authenticated account, or null before authentication. */
+    @Nullable
+    BareJid account() {
+        return account;
+    }
+
+    /** Only a client on this host may omit TLS. A load balancer on loopback can relay clients from anywhere. */
+    boolean tlsRequired() {
+        InetAddress address = stream.peer().getAddress();
+        return settings.tlsRequired() || (address != null && !address.isLoopbackAddress());
+    }
+
+    /** Whether the client has yet to authenticate, and the connection is secure enough for that. */
+    boolean mayAuthenticate() {
+        return account == null && (stream.secured() || !tlsRequired());
+    }
+
+    /** Records a valid stream header. */
+    void opened(String requestedDomain, @Nullable String lang) {
+        domain = requestedDomain;
+        reader = StanzaReader.ofClient(lang);
+        phase = account == null ? Phase.UNAUTHENTICATED : Phase.UNBOUND;
+    }
+
+    /** Must be called before credentials are read, so that {@link #closeIfDeleted} detects every later deletion. */
+    void authenticationStarted() {
+        deletionsSeen = host.accountDeletions();
+    }
+
+    void authenticated(SaslStep.Success success) {
+        account = BareJid.of(success.username(), domain());
+        phase = Phase.UNBOUND;
+        stream.authenticated(success.until(), success.byToken());
+        stream.largestStanza(host.maxStanzaBytes(account));
+    }
+
+    /** Records that the stream has a new or a resumed session. */
+    void bound() {
+        phase = Phase.BOUND;
+        admission.established();
+    }
+
+    /** Finishes the successful negotiation of a feature, and restarts the stream if the feature requires it. */
+    void completed(StreamFeature feature) {
+        if (feature.restartsStream()) {
+            phase = Phase.HEADER;
+            stream.restart();
+        }
+    }
+
+    /** Closes the stream if its account was deleted before it had a session, which the deletion would have ended. */
+    boolean closeIfDeleted() {
+        boolean deleted = account != null && host.isDeletedSince(account, deletionsSeen);
+        if (deleted) {
+            stream.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
+        }
+        return deleted;
+    }
+}

@@ -1,0 +1,211 @@
+package org.trestle.xmpp.stream.c2s;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.ClientHeader;
+import org.trestle.xmpp.stream.Protocol;
+import org.trestle.xmpp.stream.ServerHeader;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.StreamManagement;
+import org.trestle.xmpp.stream.StreamRedirector;
+import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.StartTag;
+import org.trestle.xmpp.xml.Token;
+
+/**
+ * Validates the headers of a client stream, lets its {@link StreamFeature}s negotiate, and then passes its stanzas to
+ * the session (RFC 6120 4 to 7).
+ */
+final class ClientProtocol implements Protocol {
+    private final StreamCore stream;
+    private final StreamHost host;
+    private final LoginAdmission admission;
+    private final ClientNegotiation negotiation;
+    private final PreAuthRequests preAuthRequests;
+
+    /** The features, in the order in which they are advertised and are offered each element. */
+    private final List<StreamFeature> features;
+
+    /** The domain in the latest stream header, even if that header was refused. */
+    private @Nullable String domain;
+
+    ClientProtocol(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+        this.admission = admission;
+        this.stream = stream;
+        this.host = host;
+        this.negotiation = new ClientNegotiation(stream, host, settings, admission);
+        this.preAuthRequests = new PreAuthRequests(stream, host);
+        this.features = List.of(
+                new StartTlsFeature(stream, negotiation),
+                new SaslFeature(stream, host, negotiation, settings.saslAttempts()),
+                new ResourceBindingFeature(stream, host, negotiation),
+                new StreamManagementFeature(stream, host, negotiation));
+    }
+
+    @Override
+    public void header(StartTag tag) {
+        admission.whenAdmitted(stream, () -> admittedHeader(tag));
+    }
+
+    @Override
+    public void awaits(CompletionStage<?> work) {
+        admission.awaits(work);
+    }
+
+    private void admittedHeader(StartTag tag) {
+        if (!host.accepting()) {
+            stream.drop(); // See mayResume.
+            return;
+        }
+        ClientHeader header = ClientHeader.read(tag);
+        StreamError error = header.error();
+        if (error == null) {
+            error = refusalOf(header);
+        }
+        // The domain is recorded first, because the header that precedes an error names it.
+        domain = header.domain();
+        if (error != null) {
+            stream.close(error);
+            return;
+        }
+        negotiation.opened(Objects.requireNonNull(domain), header.lang());
+        String to = stream.secured() ? header.from() : null;
+        stream.sendHeader(ServerHeader.toClient(stream.id(), domain, to), advertisements());
+    }
+
+    private @Nullable StreamError refusalOf(ClientHeader header) {
+        String requested = header.domain();
+        if (requested == null || !host.serves(requested)) {
+            host.logins()
+                    .refused(
+                            stream.peer(),
+                            header.from(),
+                            "unknown-domain",
+                            "the client requested the domain \"" + requested + "\", which is not served here");
+            return StreamError.of(Condition.HOST_UNKNOWN, "this server does not serve the domain in 'to'");
+        }
+        if (!stream.secured() && negotiation.tlsRequired() && !stream.security().canStartTls()) {
+            host.logins()
+                    .refused(
+                            stream.peer(),
+                            header.from(),
+                            "tls-required",
+                            "the client connected without TLS, which trestle.clients.plain-on-loopback does not allow");
+            return StreamError.of(Condition.POLICY_VIOLATION, "TLS is required: use wss: or https:");
+        }
+        String tlsDomain = stream.security().serverName();
+        if (tlsDomain != null && !tlsDomain.equals(requested) && host.serves(tlsDomain)) {
+            return StreamError.of(
+                    Condition.HOST_UNKNOWN, "the domain in 'to' differs from the one for which TLS was negotiated");
+        }
+        BareJid account = negotiation.account();
+        if (account != null && !account.domain().equals(requested)) {
+            return StreamError.of(Condition.HOST_UNKNOWN, "the authenticated account belongs to another domain");
+        }
+        String redirectHost = host.redirectHost();
+        return redirectHost == null ? null : StreamError.seeOtherHost(redirectHost, StreamRedirector.REASON);
+    }
+
+    @Override
+    public boolean mayResume() {
+        return negotiation.phase() != Phase.BOUND;
+    }
+
+    @Override
+    public ServerHeader serverHeader() {
+        return ServerHeader.toClient(stream.id(), domain, null);
+    }
+
+    private List<Element> advertisements() {
+        List<Element> elements = new ArrayList<>();
+        for (StreamFeature feature : features) {
+            if (feature.isAvailable()) {
+                elements.addAll(feature.advertise());
+            }
+        }
+        elements.addAll(host.features(negotiation.account() != null));
+        return elements;
+    }
+
+    @Override
+    public void child(Token.Child child) {
+        switch (negotiation.phase()) {
+            case BOUND -> bound(child);
+            case UNBOUND -> unbound(child);
+            case UNAUTHENTICATED -> unauthenticated(child);
+            case HEADER -> throw new IllegalStateException("received an element before the stream header");
+        }
+    }
+
+    /** Returns whether a feature has handled the element. */
+    private boolean negotiate(Token.Child child) {
+        for (StreamFeature feature : features) {
+            if (feature.negotiate(child)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void unauthenticated(Token.Child child) {
+        if (negotiate(child)) {
+            return;
+        }
+        if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
+            preAuthRequests.read(stream.read(negotiation.reader(), child), negotiation.domain());
+        } else {
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
+        }
+    }
+
+    private void unbound(Token.Child child) {
+        if (!negotiation.closeIfDeleted() && !negotiate(child)) {
+            stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "bind a resource first"));
+        }
+    }
+
+    private void bound(Token.Child child) {
+        StreamListener session = stream.listener();
+        if (session == null) {
+            throw new IllegalStateException("a bound stream has no session");
+        }
+        // Stanzas bypass the features, so that their cost does not depend on the number of features.
+        if (!child.tag().namespace().equals(Namespaces.CLIENT)
+                && (negotiate(child) || session.nonza(child.element()))) {
+            return;
+        }
+        Stanza stanza = stream.read(negotiation.reader(), child);
+        if (stanza == null) {
+            return;
+        }
+        Stanza answer =
+                stanza instanceof Iq iq && iq.type() == Iq.Type.SET ? ResourceBindingFeature.replyWhenBound(iq) : null;
+        if (answer != null) {
+            session.answered(answer);
+        } else {
+            session.stanza(stanza);
+        }
+    }
+
+    @Override
+    public void streamEnded() {
+        features.forEach(StreamFeature::streamEnded);
+        admission.finish();
+        StreamListener session = stream.listener();
+        StreamManagement management = session == null ? null : session.management();
+        if (management != null && management.isEnabled() && !stream.endedByPeer()) {
+            admission.expectResumption(stream);
+        }
+    }
+}

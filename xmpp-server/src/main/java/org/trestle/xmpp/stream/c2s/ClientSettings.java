@@ -1,0 +1,27 @@
+package org.trestle.xmpp.stream.c2s;
+
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.xmpp.stream.StreamLimits;
+
+/**
+ * The settings for client streams.
+ *
+ * @param tlsRequired whether a client must use TLS before it authenticates; false only for loopback and tests
+ * @param saslAttempts the number of failed authentications after which a connection is closed (RFC 6120 6.4.5)
+ * @param gate admits the handshakes of all ports of the node
+ */
+public record ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
+    public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
+
+    /** Admits every handshake at once. */
+    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
+        this(tlsRequired, saslAttempts, limits, HandshakeGate.unlimited());
+    }
+
+    public ClientSettings {
+        if (saslAttempts < 1) {
+            throw new IllegalArgumentException(
+                    "a client needs at least 1 attempt to authenticate, not " + saslAttempts);
+        }
+    }
+}

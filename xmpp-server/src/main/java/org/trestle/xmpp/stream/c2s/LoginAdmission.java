@@ -1,0 +1,93 @@
+package org.trestle.xmpp.stream.c2s;
+
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.Admission;
+import org.trestle.net.admission.Handshake;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamError;
+
+/** Takes one client stream through the node's {@link HandshakeGate}, on any transport. Confined to the stream's loop. */
+final class LoginAdmission {
+    private final HandshakeGate gate;
+    private final Admission.Ticket ticket;
+    private @Nullable Handshake handshake;
+    private boolean admitted;
+
+    /** @param handshake the admitted handshake of the connection's TLS, if it has one */
+    LoginAdmission(HandshakeGate gate, Admission.Ticket ticket, @Nullable Handshake handshake) {
+        this.gate = gate;
+        this.ticket = ticket;
+        this.handshake = handshake;
+        if (handshake != null) {
+            admit();
+        }
+    }
+
+    /** Runs {@code proceed} once the stream is admitted, or closes the stream with a retryable error. */
+    void whenAdmitted(StreamCore stream, Runnable proceed) {
+        if (admitted) {
+            proceed.run();
+            return;
+        }
+        stream.await(request(stream, stream.secured()), (granted, failure) -> {
+            if (stream.hasEnded()) {
+                return;
+            }
+            if (admitted) {
+                proceed.run();
+            } else {
+                stream.close(StreamError.OVERLOADED);
+            }
+        });
+    }
+
+    /** Requests a slot. The stage completes on the stream's loop, with false if the stream is refused. */
+    CompletionStage<Boolean> request(StreamCore stream, boolean tlsCompleted) {
+        Handshake requested = gate.begin(stream.peer(), stream.loop(), tlsCompleted);
+        handshake = requested;
+        if (!requested.admitted().isDone()) {
+            ticket.progress();
+        }
+        return requested.admitted().thenApply(granted -> {
+            if (granted) {
+                admit();
+            }
+            return granted;
+        });
+    }
+
+    private void admit() {
+        admitted = true;
+        ticket.progress();
+    }
+
+    /** The login waits for work of this node. */
+    void awaits(CompletionStage<?> work) {
+        if (admitted && handshake != null) {
+            handshake.awaits(work);
+        }
+    }
+
+    /** The stream has a session, or is over. */
+    void finish() {
+        if (handshake != null) {
+            handshake.finish();
+            handshake = null;
+        }
+    }
+
+    /** The stream has a session, so it counts against the budget for sessions instead of the one for pending connections. */
+    void established() {
+        if (handshake != null) {
+            handshake.succeed();
+            handshake = null;
+        }
+        ticket.established();
+    }
+
+    void expectResumption(StreamCore stream) {
+        gate.expectReturn(stream.peer());
+    }
+}

@@ -1,0 +1,259 @@
+package org.trestle.xmpp.stream.c2s;
+
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.sasl.SaslExchange;
+import org.trestle.auth.sasl.SaslOffer;
+import org.trestle.auth.sasl.SaslStep;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamCounters.Event;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
+import org.trestle.xmpp.xml.Attribute;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.Token;
+
+/** Runs the SASL exchanges of one stream and limits the number of attempts (RFC 6120 6). */
+final class SaslFeature implements StreamFeature {
+    /** The limit on attempts that end before any credentials are checked. It exceeds the number of mechanisms. */
+    static final int MAX_DECLINED_ATTEMPTS = 10;
+
+    private static final byte[] NONE = new byte[0];
+
+    private final StreamCore stream;
+    private final StreamHost host;
+    private final ClientNegotiation negotiation;
+    private final int maxAttempts;
+
+    /** The mechanisms offered on this stream, or null if none are on offer. */
+    private @Nullable SaslOffer offer;
+
+    private @Nullable SaslExchange exchange;
+    private int failures;
+    private int declined;
+    private String mechanism = "";
+    /** The latest declined attempt. It is not reported while the peer may still succeed with another mechanism. */
+    private SaslStep.@Nullable Failure open;
+
+    SaslFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation, int maxAttempts) {
+        this.stream = stream;
+        this.host = host;
+        this.negotiation = negotiation;
+        this.maxAttempts = maxAttempts;
+    }
+
+    @Override
+    public boolean isAvailable() {
+        return negotiation.mayAuthenticate();
+    }
+
+    /** Advertises the mechanisms, and the channel binding types (XEP-0440) if there are any. */
+    @Override
+    public List<Element> advertise() {
+        offer = host.mechanisms().offer(negotiation.domain(), stream.security().sasl(!negotiation.tlsRequired()));
+        Element.Builder mechanisms = Element.of("mechanisms", Namespaces.SASL);
+        offer.mechanisms().forEach(name -> mechanisms.child("mechanism", name));
+        if (offer.bindingTypes().isEmpty()) {
+            return List.of(mechanisms.build());
+        }
+        Element.Builder bindings = Element.of("sasl-channel-binding", Namespaces.CHANNEL_BINDING);
+        for (String type : offer.bindingTypes()) {
+            bindings.child(Element.of("channel-binding", Namespaces.CHANNEL_BINDING)
+                    .attribute("type", type)
+                    .build());
+        }
+        return List.of(mechanisms.build(), bindings.build());
+    }
+
+    @Override
+    public boolean negotiate(Token.Child child) {
+        if (negotiation.phase() != Phase.UNAUTHENTICATED
+                || !child.tag().namespace().equals(Namespaces.SASL)) {
+            return false;
+        }
+        if (offer == null) {
+            refuseWithoutTls();
+        } else {
+            handle(child.element(), offer);
+        }
+        return true;
+    }
+
+    @Override
+    public boolean restartsStream() {
+        return true;
+    }
+
+    private void handle(Element element, SaslOffer offer) {
+        switch (element.name()) {
+            case "auth" -> auth(element, offer);
+            case "response" -> respond(element, exchange);
+            case "abort" -> refuse(LoginRefusal.ABORTED, "the client aborted the authentication");
+            default -> refuse(LoginRefusal.MALFORMED, "expected auth, response or abort");
+        }
+    }
+
+    private void auth(Element element, SaslOffer offer) {
+        negotiation.authenticationStarted();
+        String mechanism = element.attribute("mechanism");
+        this.mechanism = mechanism == null ? "" : mechanism;
+        if (exchange != null) {
+            refuse(LoginRefusal.MALFORMED, "an exchange is already in progress");
+        } else if (mechanism == null) {
+            refuse(LoginRefusal.MECHANISM, "the attribute 'mechanism' is missing");
+        } else {
+            SaslExchange started = host.mechanisms().start(mechanism, offer);
+            if (started == null) {
+                refuse(LoginRefusal.MECHANISM, "this mechanism is not offered here");
+            } else {
+                exchange = started;
+                open(element, started);
+            }
+        }
+    }
+
+    /** A missing initial response differs from an empty one, which is sent as {@code =} (RFC 6120 6.4.2). */
+    private void open(Element element, SaslExchange started) {
+        if (element.text().isEmpty() && element.firstChild() == null) {
+            stream.await(started.begin(), (step, failure) -> step(step));
+        } else {
+            respond(element, started);
+        }
+    }
+
+    private void respond(Element element, @Nullable SaslExchange exchange) {
+        if (exchange == null) {
+            refuse(LoginRefusal.MALFORMED, "no exchange is in progress");
+        } else if (element.firstChild() != null) {
+            refuse(LoginRefusal.MALFORMED, "expected base64 text, found an element");
+        } else {
+            byte[] response = decode(element.text());
+            if (response == null) {
+                refuse(LoginRefusal.ENCODING, "this is not base64");
+            } else {
+                stream.await(exchange.respond(response), (step, failure) -> step(step));
+            }
+        }
+    }
+
+    /** Decodes strictly (RFC 6120 6.4.2): whitespace is invalid, and a single {@code =} means empty data. */
+    private static byte @Nullable [] decode(String text) {
+        if (text.isEmpty() || text.equals("=")) {
+            return NONE;
+        }
+        try {
+            return Base64.getDecoder().decode(text);
+        } catch (IllegalArgumentException notBase64) {
+            return null;
+        }
+    }
+
+    private void step(@Nullable SaslStep step) {
+        if (stream.hasEnded()) {
+            return;
+        }
+        if (step instanceof SaslStep.Challenge challenge) {
+            String data =
+                    challenge.data().length == 0 ? "=" : Base64.getEncoder().encodeToString(challenge.data());
+            stream.sendXml("<challenge xmlns='" + Namespaces.SASL + "'>" + data + "</challenge>");
+        } else if (step instanceof SaslStep.Success success) {
+            exchange = null;
+            open = null;
+            String data = Base64.getEncoder().encodeToString(success.data());
+            String start = "<success xmlns='" + Namespaces.SASL + "'";
+            stream.sendXml(data.isEmpty() ? start + "/>" : start + ">" + data + "</success>");
+            offer = null;
+            negotiation.authenticated(success);
+            negotiation.completed(this);
+        } else if (step instanceof SaslStep.Failure failure) {
+            refuse(failure, null);
+            if (failure.last()) {
+                stream.close(StreamError.of(Condition.POLICY_VIOLATION, failure.text()));
+            }
+        } else {
+            refuse(LoginRefusal.UNAVAILABLE, "the server could not check this now; try again later");
+        }
+    }
+
+    /**
+     * Refuses SASL when only STARTTLS was offered (RFC 6120 6.5.4). A client that keeps trying does not support TLS, so
+     * its stream is eventually closed with {@code unsupported-feature} (4.9.3.23).
+     */
+    private void refuseWithoutTls() {
+        refuse(
+                SaslStep.Failure.of(LoginRefusal.TLS_REQUIRED, null),
+                StreamError.of(Condition.UNSUPPORTED_FEATURE, "this stream requires STARTTLS"));
+    }
+
+    private void refuse(LoginRefusal cause, String text) {
+        refuse(new SaslStep.Failure(cause, text), null);
+    }
+
+    /** Reports a failed login immediately. A declined attempt is reported only if no later attempt succeeds. */
+    private void reportFailure(SaslStep.Failure failed) {
+        if (failed.cause().isFailedLogin()) {
+            open = null;
+            logRefusal(
+                    failed,
+                    failed.cause() == LoginRefusal.TOKEN
+                            ? failed.text()
+                            : failed.cause().description());
+        } else {
+            open = failed;
+        }
+    }
+
+    private void logRefusal(SaslStep.Failure failure, String description) {
+        host.logins().refused(stream.peer(), failure.account(), failure.cause().label(), description);
+    }
+
+    /** Reports the latest declined attempt, if any, when the stream ends. */
+    @Override
+    public void streamEnded() {
+        SaslStep.Failure last = open;
+        open = null;
+        if (last != null) {
+            logRefusal(last, last.text() + (mechanism.isEmpty() ? "" : " (mechanism " + mechanism + ")"));
+        }
+    }
+
+    /**
+     * Fails the current attempt, and closes the stream after too many (RFC 6120 6.4.5). A client that tries each
+     * mechanism in turn may be declined several times before it presents a password, which does not count as a failed
+     * login.
+     *
+     * @param last the error with which to close the stream at the limit, or null for the default
+     */
+    private void refuse(SaslStep.Failure failed, @Nullable StreamError last) {
+        exchange = null;
+        if (failed.cause().isFailedLogin()) {
+            failures++;
+        } else {
+            declined++;
+        }
+        stream.count(Event.AUTHENTICATION_FAILED);
+        Element.Builder text = Element.of("text", Namespaces.SASL).text(failed.text());
+        if (failed.cause()
+                != LoginRefusal.TOKEN) { // Clients that use tokens find the text only if it has no attributes.
+            text.attribute(new Attribute(Namespaces.XML, "lang", "en"));
+        }
+        Element failure = Element.of("failure", Namespaces.SASL)
+                .child(failed.condition())
+                .child(text.build())
+                .build();
+        stream.sendXml(failure.toString());
+        reportFailure(failed);
+        if (failures >= maxAttempts || declined >= MAX_DECLINED_ATTEMPTS) {
+            stream.close(
+                    last != null
+                            ? last
+                            : StreamError.of(
+                                    Condition.POLICY_VIOLATION,
+                                    (failures + declined) + " attempts to authenticate have failed; connect again"));
+        }
+    }
+}

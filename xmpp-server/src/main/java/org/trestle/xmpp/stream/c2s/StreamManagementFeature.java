@@ -1,0 +1,193 @@
+package org.trestle.xmpp.stream.c2s;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.StreamManagement;
+import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.StartTag;
+import org.trestle.xmpp.xml.Token;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/**
+ * Negotiates stream management and resumption (XEP-0198), and exchanges the acknowledgements. {@link StreamManagement}
+ * keeps the counters.
+ */
+final class StreamManagementFeature implements StreamFeature {
+    /** The maximum length of a resumption ID, in characters. */
+    private static final int MAX_ID_CHARS = 4_000;
+
+    private final StreamCore stream;
+    private final StreamHost host;
+    private final ClientNegotiation negotiation;
+
+    StreamManagementFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation) {
+        this.stream = stream;
+        this.host = host;
+        this.negotiation = negotiation;
+    }
+
+    @Override
+    public boolean isAvailable() {
+        return negotiation.account() != null;
+    }
+
+    @Override
+    public List<Element> advertise() {
+        return List.of(Element.of("sm", Namespaces.STREAM_MANAGEMENT).build());
+    }
+
+    @Override
+    public boolean negotiate(Token.Child child) {
+        StartTag tag = child.tag();
+        if (!tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
+            return false;
+        }
+        BareJid account = negotiation.account();
+        if (negotiation.phase() == Phase.BOUND) {
+            StreamListener session = stream.listener();
+            handleOnBoundStream(tag, session == null ? null : session.management());
+        } else if (account != null && tag.name().equals("resume")) {
+            resume(tag, account);
+        } else {
+            // Before binding, the only valid request is resumption by an authenticated client (XEP-0198 3 and 5).
+            sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+        }
+        return true;
+    }
+
+    @Override
+    public boolean restartsStream() {
+        return false;
+    }
+
+    /** Sends {@code <failed/>} for a request that cannot be granted (XEP-0198 3). */
+    private void sendFailed(StanzaError.Condition condition, @Nullable Integer handled) {
+        send(Element.of("failed", Namespaces.STREAM_MANAGEMENT)
+                .attribute("h", handled == null ? null : Integer.toUnsignedString(handled))
+                .child(Element.of(condition.elementName(), Namespaces.STANZA_ERRORS)
+                        .build()));
+    }
+
+    /** Handles a stream management element on a bound stream. */
+    private void handleOnBoundStream(StartTag tag, @Nullable StreamManagement management) {
+        if (management == null) {
+            sendFailed(StanzaError.Condition.FEATURE_NOT_IMPLEMENTED, null);
+            return;
+        }
+        switch (tag.name()) {
+            case "r" -> handleRequest(management);
+            case "a" -> handleAcknowledgement(tag, management);
+            case "enable" -> enable(tag, management);
+            default -> sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+        }
+    }
+
+    /** Returns the {@code <a/>} element that acknowledges this many stanzas of the client. */
+    private void handleRequest(StreamManagement management) {
+        if (management.isEnabled()) {
+            management.whenDurable(count -> stream.sendXml(StreamXml.acknowledgement(count)));
+        } else {
+            sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+        }
+    }
+
+    private void handleAcknowledgement(StartTag tag, StreamManagement management) {
+        Integer count = count(tag);
+        if (!management.isEnabled()) {
+            sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+        } else if (count == null) {
+            stream.close(StreamError.of(Condition.INVALID_XML, "the attribute 'h' must be a number"));
+        } else {
+            StreamError error = management.acknowledged(count);
+            if (error != null) {
+                stream.close(error);
+            }
+        }
+    }
+
+    /** A client may enable stream management only once per stream (XEP-0198 3). */
+    private void enable(StartTag tag, StreamManagement management) {
+        StreamManagement.Enabled enabled = management.enable(isTrue(tag.attribute("resume")), seconds(tag));
+        if (enabled == null) {
+            sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
+            stream.close(StreamError.of(Condition.POLICY_VIOLATION, "stream management is already enabled"));
+            return;
+        }
+        Element.Builder answer = Element.of("enabled", Namespaces.STREAM_MANAGEMENT);
+        if (enabled.id() != null) {
+            answer.attribute("id", enabled.id())
+                    .attribute("resume", "true")
+                    .attribute("max", Integer.toString(enabled.seconds()));
+        }
+        send(answer);
+    }
+
+    private void resume(StartTag tag, BareJid account) {
+        String id = tag.attribute("previd");
+        Integer handled = count(tag);
+        if (id == null || id.length() > MAX_ID_CHARS || handled == null) {
+            sendFailed(StanzaError.Condition.BAD_REQUEST, null);
+            return;
+        }
+        stream.await(host.resume(stream, account, id, handled), (result, failure) -> resumeDone(id, result));
+    }
+
+    private void resumeDone(String previous, @Nullable ResumeResult result) {
+        if (result instanceof ResumeResult.Resumed resumed) {
+            negotiation.bound();
+            stream.open(resumed.listener(), () -> resumed(previous, resumed.handled()));
+            negotiation.completed(this);
+        } else if (result instanceof ResumeResult.Failed refusal) {
+            sendFailed(refusal.condition(), refusal.handled());
+        } else if (result instanceof ResumeResult.NotNow) {
+            stream.later(stream::drop);
+        } else {
+            stream.close(
+                    result instanceof ResumeResult.Broken broken
+                            ? broken.error()
+                            : StreamError.of(Condition.INTERNAL_SERVER_ERROR));
+        }
+    }
+
+    private void resumed(String id, int handled) {
+        send(Element.of("resumed", Namespaces.STREAM_MANAGEMENT)
+                .attribute("previd", id)
+                .attribute("h", Integer.toUnsignedString(handled)));
+    }
+
+    private void send(Element.Builder element) {
+        stream.sendXml(XmlWriter.text(element.build(), Namespaces.CLIENT));
+    }
+
+    private static boolean isTrue(@Nullable String value) {
+        return "true".equals(value) || "1".equals(value);
+    }
+
+    /** Returns the client's preferred maximum resumption time, or 0 if it states none. */
+    private static int seconds(StartTag tag) {
+        String max = tag.attribute("max");
+        try {
+            return max == null ? 0 : Math.max(0, Integer.parseInt(max));
+        } catch (NumberFormatException notANumber) {
+            return 0;
+        }
+    }
+
+    private static @Nullable Integer count(StartTag tag) {
+        String text = tag.attribute("h");
+        try {
+            return text == null ? null : Integer.parseUnsignedInt(text);
+        } catch (NumberFormatException notANumber) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package org.trestle.xmpp.stream.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.WriteListener;
+
+/**
+ * Batches the output of one connection. The output of one event loop iteration goes into one buffer and is flushed
+ * once, so that many small stanzas need only one system call and one TLS record.
+ */
+public final class OutputBatcher {
+    /** A batch of this size is passed to the channel, where it counts as pending output. */
+    private static final int MAX_BATCH_BYTES = 16 * 1024;
+
+    /**
+     * The minimum buffer size, which fits a short stanza. Busy connections start with a larger buffer that need not
+     * grow.
+     */
+    private static final int MIN_BUFFER_BYTES = 1024;
+
+    /** Output of this size is flushed within the turn, so that a fan-out does not buffer it for all peers at the same time. */
+    private static final int LARGE_BYTES = 64 * 1024;
+
+    private final Supplier<ChannelHandlerContext> connection;
+    private final boolean framed;
+    private @Nullable ByteBuf batch;
+    private int expected = MIN_BUFFER_BYTES;
+    private boolean flushPlanned;
+    private @Nullable WriteListener watch;
+    private @Nullable BufferListener buffers;
+
+    /** Whether the socket has left output behind. Small writes are then combined, since each would take a buffer of its own. */
+    private boolean blocked;
+
+    /** The number of stanzas written so far. */
+    private int stanzas;
+
+    /**
+     * @param connection not called until there is output
+     * @param framed whether each element is a separate WebSocket message that declares its namespace
+     */
+    public OutputBatcher(Supplier<ChannelHandlerContext> connection, boolean framed) {
+        this.connection = connection;
+        this.framed = framed;
+    }
+
+    private ChannelHandlerContext context() {
+        return connection.get();
+    }
+
+    public void watch(WriteListener other) {
+        watch = other;
+    }
+
+    /** Reports the pending output to {@code other} from now on, instead of to the previous watch. */
+    public void watchBuffers(BufferListener other) {
+        if (buffers != null) {
+            buffers.directOutput(0);
+        }
+        buffers = other;
+        report();
+    }
+
+    /** Sends serialized XML. */
+    public void xml(String xml) {
+        ByteBuf buffer = buffer();
+        if (framed) {
+            int from = TextFrames.begin(buffer);
+            ByteBufUtil.writeUtf8(buffer, xml);
+            TextFrames.end(buffer, from);
+        } else {
+            ByteBufUtil.writeUtf8(buffer, xml);
+        }
+        writeIfFull(buffer);
+        planFlush();
+    }
+
+    public void stanza(Stanza stanza) {
+        ByteBuf buffer = buffer();
+        stanzas++;
+        if (framed) {
+            int from = TextFrames.begin(buffer);
+            stanza.encodeStandalone(buffer);
+            TextFrames.end(buffer, from);
+        } else {
+            stanza.encode(buffer);
+        }
+        writeIfFull(buffer);
+        planFlush();
+    }
+
+    private void writeIfFull(ByteBuf buffer) {
+        int bytes = buffer.readableBytes();
+        if (bytes < MAX_BATCH_BYTES) {
+            return;
+        }
+        batch = null;
+        expect(buffer);
+        if (blocked || bytes >= LARGE_BYTES) {
+            buffer.capacity(buffer.writerIndex()); // The channel counts the readable bytes, not the capacity.
+        }
+        context().write(buffer, promise());
+        // A write watch must not be notified of a stanza before its sender has recorded it.
+        if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
+            context().flush();
+        }
+        report();
+    }
+
+    /** Returns the pending bytes above the low water mark, or 0 while the channel is writable. */
+    public long waiting() {
+        return context().channel().isWritable() ? 0 : context().channel().bytesBeforeWritable();
+    }
+
+    /** Sends the current batch immediately. */
+    public ChannelFuture flush() {
+
+        ByteBuf out = batch;
+        batch = null;
+        return context()
+                .writeAndFlush(
+                        out == null ? context().alloc().buffer(0) : out,
+                        watched(context().newPromise()));
+    }
+
+    /** Sends the gathered output. While the socket is blocked, a partly filled buffer follows when the socket has drained. */
+    public void flushBatch() {
+        flushPlanned = false;
+        if (!blocked) {
+            writeBatch();
+        }
+        context().flush();
+        if (buffers != null && !blocked && pending() > 0) {
+            blocked = true;
+            context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> drained(written.isSuccess()));
+        }
+        report();
+    }
+
+    /** Hands the gathered output to the channel, so that it precedes what the caller writes to the channel itself. */
+    public void writeBatch() {
+        ByteBuf out = batch;
+        batch = null;
+        if (out != null) {
+            expect(out);
+            context().write(out, promise());
+        }
+    }
+
+    private void drained(boolean success) {
+        blocked = false;
+        if (success) {
+            planFlush();
+        }
+    }
+
+    /** Returns the bytes that the channel and its TLS handler hold. */
+    private long pending() {
+        ChannelOutboundBuffer outbound = context().channel().unsafe().outboundBuffer();
+        return outbound == null ? 0 : outbound.totalPendingWriteBytes();
+    }
+
+    private void report() {
+        BufferListener listener = buffers;
+        if (listener != null) {
+            listener.directOutput(pending() + (blocked && batch != null ? batch.capacity() : 0));
+        }
+    }
+
+    /** Closes the connection and frees its output at once. A close through the TLS handler would first wait for the peer to read. */
+    public void discard() {
+        ChannelHandlerContext first = context().pipeline().firstContext();
+        if (first != null) {
+            first.close();
+        }
+        stopReporting();
+    }
+
+    private void stopReporting() {
+        BufferListener listener = buffers;
+        buffers = null;
+        if (listener != null) {
+            listener.directOutput(0);
+        }
+    }
+
+    /** Returns the void promise if there is no watch, which saves an allocation per write. */
+    private ChannelPromise promise() {
+        return watch == null ? context().voidPromise() : watched(context().newPromise());
+    }
+
+    private ChannelPromise watched(ChannelPromise promise) {
+        WriteListener listener = watch;
+        if (listener != null) {
+            int count = stanzas;
+            promise.addListener(done -> {
+                if (done.isSuccess()) {
+                    listener.written(count);
+                }
+            });
+        }
+        return promise;
+    }
+
+    /** Discards the current batch, because the connection has closed. */
+    public void release() {
+        stopReporting();
+        ByteBuf out = batch;
+        batch = null;
+        if (out != null) {
+            out.release();
+        }
+        WriteListener listener = watch;
+        if (listener != null) {
+            listener.connectionClosed();
+        }
+    }
+
+    /** Sizes the next buffer on the assumption that the next batch resembles this one. */
+    private void expect(ByteBuf out) {
+        int bytes = out.readableBytes();
+        expected = Math.max(MIN_BUFFER_BYTES, Math.min(bytes + bytes / 4, MAX_BATCH_BYTES + MIN_BUFFER_BYTES));
+    }
+
+    private ByteBuf buffer() {
+        ByteBuf buffer = batch;
+        if (buffer == null) {
+            buffer = context().alloc().buffer(expected);
+            batch = buffer;
+        }
+        return buffer;
+    }
+
+    private void planFlush() {
+        if (!flushPlanned) {
+            flushPlanned = true;
+            context().channel().eventLoop().execute(this::flushPlanned);
+        }
+    }
+
+    private void flushPlanned() {
+        if (flushPlanned) {
+            flushBatch();
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package org.trestle.xmpp.stream.transport.tcp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.unix.FileDescriptor;
+import io.netty.channel.unix.UnixChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.admission.TlsRefusal;
+import org.trestle.xmpp.stream.ServerHeader;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamXml;
+
+/**
+ * Refuses clients on the listening channel while the handshake queue is full. The connection never gets a pipeline or an event loop,
+ * which keeps a refusal far cheaper than a login. Without a native transport, the stream refuses the client instead.
+ */
+final class EarlyRefusal extends ChannelInboundHandlerAdapter {
+    /** A whole stream that only reports the overload (RFC 6120 4.9.1.2). Nothing is authenticated with its ID. */
+    private static final byte[] STREAM = (StreamXml.open(ServerHeader.toClient("overloaded", null, null))
+                    + StreamXml.error(StreamError.OVERLOADED)
+                    + StreamXml.END)
+            .getBytes(StandardCharsets.UTF_8);
+
+    private static final int MAX_FIRST_BYTES = 4096;
+
+    private final HandshakeGate gate;
+    private final ByteBuffer input = ByteBuffer.allocateDirect(MAX_FIRST_BYTES);
+    private final ByteBuffer stream = ByteBuffer.allocateDirect(STREAM.length).put(STREAM);
+    private final ByteBuffer alert;
+
+    /**
+     * The connections passed on in this batch of accepts and in the previous one. They may not have reached the queue yet, and would
+     * otherwise all be promised its last free place.
+     */
+    private int passed;
+
+    private int passedBefore;
+
+    EarlyRefusal(HandshakeGate gate) {
+        this.gate = gate;
+        ByteBuf bytes = TlsRefusal.alert();
+        this.alert = ByteBuffer.allocateDirect(bytes.readableBytes()).put(bytes.nioBuffer());
+    }
+
+    /** Returns the refusal for a connection that already has a pipeline but no stream. */
+    static ByteBuf stream() {
+        return Unpooled.wrappedBuffer(STREAM);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+        if (accepted instanceof UnixChannel client
+                && client.remoteAddress() instanceof InetSocketAddress peer
+                && gate.refuses(peer, false, passed + passedBefore)) {
+            refuse(client, client.fd());
+        } else {
+            passed++;
+            context.fireChannelRead(accepted);
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        passedBefore = passed;
+        passed = 0;
+        context.fireChannelReadComplete();
+    }
+
+    private void refuse(Channel client, FileDescriptor socket) {
+        try {
+            // Closing a socket with unread input would reset the connection, and the client might not see the error.
+            boolean tls = socket.read(input, 0, MAX_FIRST_BYTES) > 0 && input.get(0) == TlsRefusal.HANDSHAKE_RECORD;
+            ByteBuffer answer = tls ? alert : stream;
+            socket.write(answer, 0, answer.capacity());
+        } catch (IOException gone) {
+            // The client has already left.
+        } finally {
+            client.unsafe().closeForcibly();
+        }
+    }
+}

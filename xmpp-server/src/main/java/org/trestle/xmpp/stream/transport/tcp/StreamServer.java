@@ -1,0 +1,196 @@
+package org.trestle.xmpp.stream.transport.tcp;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.AcceptGuard;
+import org.trestle.net.Admission;
+import org.trestle.net.SwitchableListener;
+import org.trestle.net.Transports;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.buffer.BufferGuard;
+import org.trestle.xmpp.stream.StreamCore;
+import org.trestle.xmpp.stream.StreamCounters;
+import org.trestle.xmpp.stream.StreamEndpoint;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamLimits;
+
+/**
+ * Serves client or component streams. {@code ClientListener} and {@code ComponentListener} create one for a port. A
+ * server without a port serves the connections that another port passes to {@link #adopt}.
+ */
+public final class StreamServer {
+    /** An SSL engine requires a port along with the peer name. The value is never used. */
+    private static final int XMPP_PORT = 5222;
+
+    /** Builds the pipeline of an admitted connection for one kind of stream. */
+    public interface Connections {
+        StreamCore open(Connection connection, Admission.Ticket ticket, TlsHandlerFactory tls, StreamCounters counters);
+
+        /** The gate of client streams; null for call bridges, whose port is reserved for them. */
+        default @Nullable HandshakeGate gate() {
+            return null;
+        }
+    }
+
+    /**
+     * A connection that awaits admission.
+     *
+     * @param peer the peer's address, as reported by a trusted proxy if there is one
+     * @param protocolDetected whether another port has already detected the protocol and set up TLS, if any
+     */
+    public record Connection(Channel channel, InetSocketAddress peer, boolean protocolDetected) {}
+
+    private final @Nullable SwitchableListener socket;
+    private final Initializer initializer;
+
+    private StreamServer(@Nullable SwitchableListener socket, Initializer initializer) {
+        this.socket = socket;
+        this.initializer = initializer;
+    }
+
+    /** Creates a server that receives connections only through {@link #adopt}. */
+    public static StreamServer withoutPort(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
+        return new StreamServer(null, new Initializer(limits, tls, connections));
+    }
+
+    /** Starts listening. The stage fails with the socket's {@link java.io.IOException} if binding fails. */
+    public static CompletionStage<StreamServer> listen(
+            EventLoopGroup group,
+            InetSocketAddress address,
+            StreamLimits limits,
+            Supplier<SslContext> tls,
+            Connections connections) {
+        Initializer initializer = new Initializer(limits, tls, connections);
+        ServerBootstrap bootstrap = new ServerBootstrap()
+                .group(group)
+                .channel(Transports.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, limits.waterMark())
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel listening) {
+                        listening.pipeline().addLast(new AcceptGuard(initializer.endpoint.arrivals()));
+                        HandshakeGate gate = connections.gate();
+                        if (gate != null) {
+                            listening.pipeline().addLast(new EarlyRefusal(gate));
+                        }
+                    }
+                })
+                .childHandler(initializer);
+        SwitchableListener socket = new SwitchableListener(bootstrap, address);
+        return socket.listen(true).thenApply(listening -> new StreamServer(socket, initializer));
+    }
+
+    /** Opens or closes the port. Established connections are not affected. */
+    public CompletionStage<Void> accept(boolean on) {
+        return socket == null ? CompletableFuture.completedFuture(null) : socket.listen(on);
+    }
+
+    public boolean isListening() {
+        return socket != null && socket.isListening();
+    }
+
+    /** Admits connections and builds their pipelines. */
+    public static final class Initializer extends ChannelInitializer<Channel> {
+        public final StreamEndpoint endpoint;
+        private final StreamLimits limits;
+        private final Supplier<SslContext> tls;
+        private final Connections connections;
+
+        public Initializer(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
+            this.endpoint = new StreamEndpoint(
+                    limits, Objects.requireNonNullElseGet(connections.gate(), HandshakeGate::unlimited));
+            this.limits = limits;
+            this.tls = tls;
+            this.connections = connections;
+        }
+
+        @Override
+        protected void initChannel(Channel channel) {
+            enter(new Connection(channel, internet(channel.remoteAddress()), false));
+        }
+
+        private void enter(Connection connection) {
+            Channel channel = connection.channel();
+            Admission.Ticket ticket = endpoint.admit(connection.peer(), channel::close);
+            if (ticket == null) {
+                if (connections.gate() != null) {
+                    channel.writeAndFlush(EarlyRefusal.stream());
+                }
+                channel.close();
+                return;
+            }
+            StreamCore stream =
+                    connections.open(connection, ticket, domain -> handler(channel, domain), endpoint.counters());
+            channel.closeFuture().addListener(closed -> endpoint.remove(stream));
+            if (!endpoint.add(stream)) {
+                // The port was closed concurrently, and the closing thread may have missed this connection.
+                channel.close();
+            }
+        }
+
+        private SslHandler handler(Channel channel, @Nullable String domain) {
+            SslContext context = tls.get();
+            SslHandler handler = domain == null
+                    ? context.newHandler(channel.alloc())
+                    : context.newHandler(channel.alloc(), domain, XMPP_PORT);
+            handler.setHandshakeTimeout(limits.tlsHandshake().toMillis(), TimeUnit.MILLISECONDS);
+            return BufferGuard.install(channel, limits.buffers()).watch(handler);
+        }
+    }
+
+    private static InetSocketAddress internet(@Nullable SocketAddress address) {
+        return address instanceof InetSocketAddress internet
+                ? internet
+                : InetSocketAddress.createUnresolved("local", 0);
+    }
+
+    /** Returns the listening address. */
+    public InetSocketAddress address() {
+        return internet(socket == null ? null : socket.address());
+    }
+
+    /** Returns the admission state and the counters of this server. */
+    public StreamEndpoint endpoint() {
+        return initializer.endpoint;
+    }
+
+    /**
+     * Takes over a connection that another port has accepted, and applies this server's limits. Must be called on the
+     * connection's event loop. The pipeline may contain only the TLS handler and a handler that replays the bytes
+     * already read.
+     *
+     * @param peer the peer's address, as reported by a trusted proxy if there is one
+     */
+    public void adopt(Channel channel, InetSocketAddress peer) {
+        if (channel.isActive()) { // A closed channel would never report its end to the stream.
+            channel.config().setWriteBufferWaterMark(initializer.limits.waterMark());
+            initializer.enter(new Connection(channel, peer, true));
+        }
+    }
+
+    /** Closes the port and then all streams. Completes when the last connection has closed. */
+    public CompletionStage<Void> close(StreamError error) {
+        if (socket == null) {
+            return endpoint().close(error);
+        }
+        return socket.close().thenCompose(closed -> endpoint().close(error));
+    }
+}
