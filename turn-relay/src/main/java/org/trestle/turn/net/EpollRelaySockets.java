@@ -111,7 +111,9 @@ final class EpollRelaySockets implements RelaySockets {
         channel.config().setConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
         prepare(channel);
         ((EventLoop) loop.executor()).register(channel);
-        channel.connect(peer.socketAddress(), new InetSocketAddress(listener.address, listener.port()))
+        TransportAddress direct = relay().directRoutes().destinationFor(peer.high(), peer.low(), peer.port());
+        TransportAddress to = direct == null ? peer : direct.withPort(peer.port());
+        channel.connect(to.socketAddress(), new InetSocketAddress(listener.address, listener.port()))
                 .addListener(done -> ((EventLoop) loop.executor())
                         .execute(() -> outcome.connected(done.isSuccess() ? opened(channel) : null)));
     }

@@ -39,11 +39,13 @@ final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
     @Override
     public void send(ByteBuf payload, InetSocketAddress peer, boolean dontFragment) {
-        TransportAddress to = address(peer);
+        TransportAddress named = address(peer);
+        TransportAddress direct = relay.directRoutes().destinationFor(named.high(), named.low(), named.port());
+        TransportAddress to = direct == null ? named : direct;
         if (dontFragment) {
-            socket.sendUnfragmented(payload, to.high(), to.low(), to.port());
+            socket.sendUnfragmented(payload, to.high(), to.low(), named.port());
         } else {
-            socket.send(payload, to.high(), to.low(), to.port());
+            socket.send(payload, to.high(), to.low(), named.port());
         }
     }
 

@@ -84,6 +84,7 @@ public final class Relay {
     private final AllocateHandler allocate;
     private final RefreshHandler refresh;
     private final PeerHandler peers;
+    private DirectRoutes routes = DirectRoutes.NONE;
 
     /**
      * @param index the index of this event loop among those that share the ports, 0 to 255
@@ -288,12 +289,23 @@ public final class Relay {
      * present, and 3 bytes after its writer index.
      */
     public void fromPeer(RelaySocket socket, long high, long low, int port, ByteBuf payload) {
-        media.fromPeer(socket, high, low, port, payload);
+        TransportAddress advertised = advertisedSource(socket.allocation, high, low, port);
+        if (advertised == null) {
+            media.fromPeer(socket, high, low, port, payload);
+        } else {
+            media.fromPeer(socket, advertised.high(), advertised.low(), port, payload);
+        }
+    }
+
+    private @Nullable TransportAddress advertisedSource(@Nullable Allocation receiver, long high, long low, int port) {
+        return receiver == null ? null : routes.sourceFor(receiver, parts.ports(), high, low, port);
     }
 
     /** Handles a connection accepted from a peer (RFC 6062 section 5.3). */
     public void fromPeer(RelayListener listener, PeerConnection connection) {
-        tcpPeers.accepted(listener, connection);
+        TransportAddress peer = connection.peer();
+        TransportAddress advertised = advertisedSource(listener.allocation, peer.high(), peer.low(), peer.port());
+        tcpPeers.accepted(listener, connection, advertised == null ? peer : advertised.withPort(peer.port()));
     }
 
     /**
@@ -302,7 +314,12 @@ public final class Relay {
      * @param data the next hop's MTU for Packet Too Big, otherwise 0 (RFC 8656 section 18.13)
      */
     public void icmp(RelaySocket socket, long high, long low, int port, int type, int code, int data) {
-        media.icmp(socket, high, low, port, type, code, data);
+        TransportAddress advertised = advertisedSource(socket.allocation, high, low, port);
+        if (advertised == null) {
+            media.icmp(socket, high, low, port, type, code, data);
+        } else {
+            media.icmp(socket, advertised.high(), advertised.low(), port, type, code, data);
+        }
     }
 
     /** Handles the closing of a peer's connection, before or after it was spliced. */
@@ -353,6 +370,15 @@ public final class Relay {
     /** Sets the addresses advertised for new allocations. Null disables an address family. */
     public void advertise(@Nullable TransportAddress ipv4, @Nullable TransportAddress ipv6) {
         allocate.advertise(ipv4, ipv6);
+    }
+
+    /** Returns the routes to relays behind a NAT, which the peer-facing sockets apply to what they send. */
+    public DirectRoutes directRoutes() {
+        return routes;
+    }
+
+    public void setDirectRoutes(DirectRoutes current) {
+        routes = current;
     }
 
     /** Ends all allocations and reservations. */

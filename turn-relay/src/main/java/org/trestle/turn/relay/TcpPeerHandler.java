@@ -138,10 +138,9 @@ final class TcpPeerHandler {
     }
 
     /** Handles an incoming connection from a peer (RFC 6062 section 5.3). */
-    void accepted(RelayListener listener, PeerConnection connection) {
+    void accepted(RelayListener listener, PeerConnection connection, TransportAddress peer) {
         Allocation allocation = listener.allocation;
         long now = parts.clock().nanos();
-        TransportAddress peer = connection.peer();
         if (allocation == null || !mayConnect(allocation, peer, now)) {
             counters.add(DropReason.NO_PERMISSION);
             connection.close();

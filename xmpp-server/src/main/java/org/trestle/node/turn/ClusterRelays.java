@@ -70,6 +70,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private final AtomicInteger writesWanted = new AtomicInteger();
     private final AtomicBoolean refreshScheduled = new AtomicBoolean();
     private volatile Supplier<@Nullable RelayAnnouncement> own = () -> null;
+    private volatile Supplier<@Nullable NodeRelay> ownRelay = () -> null;
     private volatile boolean open = true;
     private volatile Subscription members = () -> {};
     private volatile Subscription rows = () -> {};
@@ -100,11 +101,17 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
      * Starts tracking the relays.
      *
      * @param names supplies the current names of this node's relay
+     * @param clusterAddresses the addresses at which the other nodes reach this node
      */
-    public void begin(Supplier<@Nullable NodeRelay> relay, BooleanSupplier isDraining, Supplier<Names> names) {
+    public void begin(
+            Supplier<@Nullable NodeRelay> relay,
+            BooleanSupplier isDraining,
+            Supplier<Names> names,
+            Set<InetAddress> clusterAddresses) {
+        ownRelay = relay;
         begin(() -> {
             NodeRelay running = relay.get();
-            return running == null ? null : address(running, !isDraining.getAsBoolean(), names.get());
+            return running == null ? null : address(running, !isDraining.getAsBoolean(), names.get(), clusterAddresses);
         });
     }
 
@@ -136,7 +143,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         }
     }
 
-    private RelayAnnouncement address(NodeRelay relay, boolean accepting, Names names) {
+    private RelayAnnouncement address(
+            NodeRelay relay, boolean accepting, Names names, Set<InetAddress> clusterAddresses) {
         RelayPlan plan = relay.plan();
         String host = NetUtil.toAddressString(plan.advertisedAddress());
         return new RelayAnnouncement(
@@ -149,7 +157,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 plan.config().relayPorts(),
                 names.certificate(),
                 names.tlsHost(),
-                relay.load());
+                relay.load(),
+                DirectRoutePlanner.directHost(plan, clusterAddresses));
     }
 
     private void poll() {
@@ -187,6 +196,10 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 .thenComparing(each -> each.relay().load())
                 .thenComparing(each -> each.relay().node()));
         known = List.copyOf(fresh);
+        NodeRelay running = ownRelay.get();
+        if (running != null && mine != null) {
+            running.setRoutesToOthers(DirectRoutePlanner.toOthers(mine, relays));
+        }
         List<Service> before = services;
         Set<Integer> retiredBefore = retired;
         List<Service> now = new ArrayList<>();
@@ -290,7 +303,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                         written.relayPorts(),
                         written.certificateName(),
                         written.tlsHost(),
-                        wanted.load()));
+                        wanted.load(),
+                        written.directHost()));
     }
 
     /** Returns all currently known relays, with this node's relay first. */

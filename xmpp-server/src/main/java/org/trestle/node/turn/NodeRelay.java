@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -29,6 +30,8 @@ import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.policy.RelayedPorts;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.AlternateServers;
+import org.trestle.turn.relay.DirectRoute;
+import org.trestle.turn.relay.DirectRoutes;
 import org.trestle.turn.relay.NonceSecret;
 import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.Relay;
@@ -44,6 +47,7 @@ public final class NodeRelay {
     private final PortPool ports;
     private final PeerRules peers;
     private volatile Placement placement;
+    private volatile List<DirectRoute> routesToOthers = List.of();
 
     /**
      * The current addresses of the relay.
@@ -130,7 +134,8 @@ public final class NodeRelay {
                             new Placement(
                                     plan,
                                     HostAddressWatcher.relayed(plan),
-                                    HostAddressWatcher.watch(plan, own, peers::setHostAddresses))));
+                                    HostAddressWatcher.watch(plan, own, peers::setHostAddresses))))
+                    .thenCompose(relay -> relay.applyRoutes().thenApply(applied -> relay));
         } catch (GeneralSecurityException | SSLException | ConsoleException unusable) {
             return CompletableFuture.failedFuture(unusable);
         }
@@ -170,7 +175,25 @@ public final class NodeRelay {
                         placement = new Placement(
                                 next, relayed, HostAddressWatcher.watch(next, own, peers::setHostAddresses));
                     }
-                });
+                })
+                .thenCompose(ended -> applyRoutes().thenApply(applied -> ended));
+    }
+
+    /** Sets the direct routes to the cluster's other relays. */
+    void setRoutesToOthers(List<DirectRoute> routes) {
+        if (!routes.equals(routesToOthers)) {
+            routesToOthers = List.copyOf(routes);
+            applyRoutes();
+        }
+    }
+
+    /** Each event loop reads the current values itself, so the order of concurrent calls does not matter. */
+    private CompletionStage<Void> applyRoutes() {
+        return server.onEachRelay(relay -> {
+            List<DirectRoute> routes = new ArrayList<>(DirectRoutePlanner.own(plan()));
+            routes.addAll(routesToOthers);
+            relay.setDirectRoutes(new DirectRoutes(routes));
+        });
     }
 
     public RelayPlan plan() {

@@ -18,6 +18,8 @@ import org.trestle.turn.relay.Transport;
  * @param tlsHost the name advertised to TLS clients; empty to use {@code host}
  * @param load its allocations as a percentage of its capacity; only large changes are announced, so the value can be
  *     half a minute old
+ * @param directHost the address at which the other relays reach its relayed ports without crossing a NAT; empty if
+ *     there is none
  */
 public record RelayAnnouncement(
         NodeId node,
@@ -29,7 +31,23 @@ public record RelayAnnouncement(
         PortRange relayPorts,
         String certificateName,
         String tlsHost,
-        int load) {
+        int load,
+        String directHost) {
+    /** Creates the announcement of a relay that the other relays reach only at {@code host}. */
+    public RelayAnnouncement(
+            NodeId node,
+            String host,
+            int port,
+            int tlsPort,
+            int sharedPort,
+            boolean accepting,
+            PortRange relayPorts,
+            String certificateName,
+            String tlsHost,
+            int load) {
+        this(node, host, port, tlsPort, sharedPort, accepting, relayPorts, certificateName, tlsHost, load, "");
+    }
+
     /** Returns the host advertised to TLS clients. */
     public String hostForTls() {
         return tlsHost.isEmpty() ? host : tlsHost;

@@ -90,6 +90,7 @@ final class TurnRows {
             out.writeInt(relay.relayPorts().last());
             out.writeUTF(relay.certificateName());
             out.writeUTF(relay.tlsHost());
+            out.writeUTF(relay.directHost());
         });
     }
 
@@ -98,15 +99,17 @@ final class TurnRows {
             String host = in.readUTF();
             int port = in.readInt();
             int tlsPort = in.readInt();
-            boolean taking = in.readBoolean();
+            boolean accepting = in.readBoolean();
             int load = in.readInt();
             int sharedPort = in.readInt();
             PortRange ports = new PortRange(in.readInt(), in.readInt());
             String name = in.readUTF();
-            // Older nodes do not write this field.
+            // Older nodes do not write these fields.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
+            String directHost = in.available() == 0 ? "" : in.readUTF();
             NodeId node = new NodeId(row.key());
-            return new RelayAnnouncement(node, host, port, tlsPort, sharedPort, taking, ports, name, tlsHost, load);
+            return new RelayAnnouncement(
+                    node, host, port, tlsPort, sharedPort, accepting, ports, name, tlsHost, load, directHost);
         });
     }
 

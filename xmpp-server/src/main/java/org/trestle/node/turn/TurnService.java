@@ -80,7 +80,12 @@ public final class TurnService implements TurnControl {
     @Override
     public void begin() {
         relay.begin();
-        parts.relays().begin(relay::relay, relay.draining()::isDraining, this::names);
+        parts.relays()
+                .begin(
+                        relay::relay,
+                        relay.draining()::isDraining,
+                        this::names,
+                        DirectRoutePlanner.resolve(parts.node().node().cluster().host()));
         found.begin();
     }
 

@@ -150,6 +150,22 @@ final class NodeRelayTest {
         return RelayAddressPlanner.plan(plan.config(), state, "0.0.0.0", "127.0.0.1", words -> plan.listen());
     }
 
+    /** Nothing listens on the public address, as behind a NAT without hairpinning. */
+    @Test
+    void allocationsReachEachOtherAtAnUnreachablePublicAddress() throws Exception {
+        move(planned(TurnState.AS_CONFIGURED.withPublicAddress("127.0.9.1")));
+        RelayProbeResult verdict = probe(LOGIN, Protocol.UDP);
+        assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());
+        assertTrue(verdict.message().contains("127.0.9.1"), verdict.message());
+    }
+
+    @Test
+    void announcesADirectHostOnlyIfClusterTrafficUsesTheSameAddress() throws Exception {
+        RelayPlan plan = planned(TurnState.AS_CONFIGURED.withPublicAddress("127.0.9.1"));
+        assertEquals("127.0.0.1", DirectRoutePlanner.directHost(plan, DirectRoutePlanner.resolve("127.0.0.1")));
+        assertEquals("", DirectRoutePlanner.directHost(plan, DirectRoutePlanner.resolve("127.0.9.1")));
+    }
+
     /** An operator may specify the relay's current addresses in a different way. */
     @Test
     void equivalentSettingsDoNotMoveTheRelay() throws Exception {

@@ -51,11 +51,16 @@ final class TurnRowsTest {
     @Test
     void relays() {
         NodeId node = new NodeId("1f00000000000001");
-        RelayAnnouncement relay =
-                new RelayAnnouncement(node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12);
+        RelayAnnouncement relay = new RelayAnnouncement(
+                node, "h", 3478, 5349, 443, true, new PortRange(40000, 40999), "c", "t", 12, "10.0.0.1");
         String bytes = "0100016800000d96000014e5010000000c000001bb00009c400000a027000163000174";
-        assertEquals(bytes, hex(TurnRows.encode(relay)));
-        assertEquals(relay, TurnRows.relay(row(node.value(), bytes)));
+        String withDirectHost = bytes + "000831302e302e302e31";
+        assertEquals(withDirectHost, hex(TurnRows.encode(relay)));
+        assertEquals(relay, TurnRows.relay(row(node.value(), withDirectHost)));
+        assertEquals(
+                new RelayAnnouncement(node, "h", 3478, 5349, 443, true, relay.relayPorts(), "c", "t", 12),
+                TurnRows.relay(row(node.value(), bytes)),
+                "a row of the last release");
     }
 
     @Test

@@ -1,0 +1,86 @@
+package org.trestle.node.turn;
+
+import io.netty.util.NetUtil;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.turn.TurnConfig.PortRange;
+import org.trestle.turn.relay.DirectRoute;
+import org.trestle.turn.stun.TransportAddress;
+
+/**
+ * Decides which relays exchange media without crossing their NAT.
+ *
+ * <p>A relay always reaches its own ports directly. Private addresses of different sites may overlap or be unreachable, so
+ * two relays use them only if both are bound to the address that their node uses for cluster traffic, which the other nodes
+ * are known to reach.
+ */
+final class DirectRoutePlanner {
+    private static final Logger log = LoggerFactory.getLogger(DirectRoutePlanner.class);
+
+    private DirectRoutePlanner() {}
+
+    /** Resolves the host at which the other nodes reach this node. Blocking. */
+    static Set<InetAddress> resolve(String clusterHost) {
+        try {
+            return Set.copyOf(List.of(InetAddress.getAllByName(clusterHost)));
+        } catch (UnknownHostException unresolved) {
+            log.warn(
+                    "the cluster address {} does not resolve, so other relays send media to this relay's public address;"
+                            + " if that address is behind a NAT without hairpinning, fix the name and restart the node",
+                    clusterHost);
+            return Set.of();
+        }
+    }
+
+    /** Returns the address at which the cluster's other relays reach this relay directly, or the empty string. */
+    static String directHost(RelayPlan plan, Set<InetAddress> clusterAddresses) {
+        InetAddress bound = bound(plan);
+        return bound != null && clusterAddresses.contains(bound) ? NetUtil.toAddressString(bound) : "";
+    }
+
+    /** Returns the route from a relay to its own ports; empty if it has no public address. */
+    static List<DirectRoute> own(RelayPlan plan) {
+        return route(plan.publicAddress(), bound(plan), plan.config().relayPorts(), true);
+    }
+
+    /**
+     * Returns the routes from {@code self} to the other relays. Both ends must announce a direct host, because the
+     * receiver has to map the sender's address back to the public one.
+     */
+    static List<DirectRoute> toOthers(RelayAnnouncement self, List<RelayAnnouncement> relays) {
+        List<DirectRoute> routes = new ArrayList<>();
+        if (!self.directHost().isEmpty()) {
+            for (RelayAnnouncement relay : relays) {
+                if (!relay.node().equals(self.node())) {
+                    routes.addAll(route(parse(relay.host()), parse(relay.directHost()), relay.relayPorts(), false));
+                }
+            }
+        }
+        return routes;
+    }
+
+    private static List<DirectRoute> route(
+            @Nullable InetAddress advertised, @Nullable InetAddress bound, PortRange ports, boolean own) {
+        if (advertised == null || bound == null || advertised.getClass() != bound.getClass()) {
+            return List.of();
+        }
+        return List.of(new DirectRoute(
+                TransportAddress.of(advertised, 0), TransportAddress.of(bound, 0), ports.first(), ports.last(), own));
+    }
+
+    /** Returns the local address of the relayed ports that the advertised address stands for. */
+    private static @Nullable InetAddress bound(RelayPlan plan) {
+        return plan.advertisedAddress() instanceof Inet4Address ? plan.relayIpv4() : plan.relayIpv6();
+    }
+
+    private static @Nullable InetAddress parse(String address) {
+        return address.isEmpty() ? null : NetUtil.createInetAddressFromIpAddressString(address);
+    }
+}
