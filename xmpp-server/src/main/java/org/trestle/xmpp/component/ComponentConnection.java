@@ -140,13 +140,13 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     @Override
     public void skipped(StanzaSource source) {
         unwritten.skip(source);
-        context().router().sendReceipts();
+        components.delivery().sendReceipts();
     }
 
     @Override
     public void written(int stanzas) {
         unwritten.written(stanzas);
-        context().router().sendReceipts();
+        components.delivery().sendReceipts();
         finish();
     }
 
@@ -160,7 +160,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private void finish() {
         if (!finished && (isClosed() || isHalfClosed()) && (disconnected || unwritten.isEmpty())) {
             finished = true;
-            unwritten.drain((stanza, source) -> context().router().rerouteUnwritten(stanza, source, id()));
+            unwritten.drain((stanza, source) -> components.delivery().rerouteUnwritten(stanza, source, id()));
         }
         announceClosed();
     }
@@ -176,7 +176,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private void announceClosed() {
         if (finished && removedFromDirectory && !closeAnnounced) {
             closeAnnounced = true;
-            context().router().componentConnectionClosed(id());
+            components.delivery().componentConnectionClosed(id());
         }
     }
 
@@ -200,7 +200,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     @Override
     protected void onClosed() {
         if (!stream().endedByPeer()) {
-            context().router().componentDisconnected(domain.domain());
+            components.delivery().componentDisconnected(domain.domain());
         }
         finish();
         components.ended(this);

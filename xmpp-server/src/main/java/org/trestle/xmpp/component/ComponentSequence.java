@@ -4,8 +4,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.NodeReplication;
 import org.trestle.xmpp.session.PendingCommits;
-import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -28,13 +28,13 @@ final class ComponentSequence {
     private static final int MAX_PENDING_REQUESTS = 64;
 
     private final Endpoint connection;
-    private final SessionReplication replication;
+    private final NodeReplication replication;
     private final PendingCommits pendingCommits = new PendingCommits();
     private String name;
     private int count;
     private int requests;
 
-    ComponentSequence(Endpoint connection, SessionReplication replication) {
+    ComponentSequence(Endpoint connection, NodeReplication replication) {
         this.connection = connection;
         this.replication = replication;
         this.name = connection.id();

@@ -16,10 +16,11 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.route.ComponentDelivery;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.EndpointContext;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.PendingUnbinds;
-import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
@@ -41,7 +42,8 @@ public final class Components implements ComponentHost, AutoCloseable {
     private final ComponentNames names;
     private final Endpoints endpoints;
     private final PendingUnbinds unbinds;
-    private final SessionContext context;
+    private final EndpointContext context;
+    private final ComponentDelivery delivery;
     private final Subscription directorySubscription;
     private final Subscription revocationSubscription;
     private final SecureRandom random = new SecureRandom();
@@ -53,12 +55,14 @@ public final class Components implements ComponentHost, AutoCloseable {
             ComponentNames names,
             Endpoints endpoints,
             PendingUnbinds unbinds,
-            SessionContext context) {
+            EndpointContext context,
+            ComponentDelivery delivery) {
         this.cluster = cluster;
         this.names = names;
         this.endpoints = endpoints;
         this.unbinds = unbinds;
         this.context = context;
+        this.delivery = delivery;
         this.directorySubscription = cluster.directory().listen(new Directory.Listener() {
             @Override
             public void detached(Attachment attachment, Directory.Cause cause) {
@@ -68,7 +72,11 @@ public final class Components implements ComponentHost, AutoCloseable {
         this.revocationSubscription = names.callBridges().onRevoked(this::revoked);
     }
 
-    SessionContext context() {
+    ComponentDelivery delivery() {
+        return delivery;
+    }
+
+    EndpointContext context() {
         return context;
     }
 

@@ -19,9 +19,9 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionReplica;
-import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.session.StreamManagementLimits;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -46,7 +46,7 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
     private final Cluster cluster;
     private final Directory directory;
     private final Endpoints endpoints;
-    private final StanzaRouter router;
+    private final FailoverRouting router;
     private final Timers timers;
     private final StreamManagementLimits limits;
     private final ReplicaTable replicas;
@@ -66,7 +66,7 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
     ReplicaStore(
             Cluster cluster,
             Endpoints endpoints,
-            StanzaRouter router,
+            FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
             Budget budget,

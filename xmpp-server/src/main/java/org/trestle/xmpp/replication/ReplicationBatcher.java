@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
+import org.trestle.xmpp.route.FrameType;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.StanzaCodec;
@@ -18,8 +19,6 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * frame before clients receive the stanzas in it. Confined to that event loop.
  */
 final class ReplicationBatcher {
-    /** The first byte of a replication frame. */
-    static final byte FRAME_TYPE = 0x20;
     /** A batch above this size is sent without waiting for the end of the iteration. */
     private static final int MAX_BATCH_BYTES = 32 << 10;
 
@@ -127,7 +126,7 @@ final class ReplicationBatcher {
     }
 
     private static ByteBuf frame(int bytes) {
-        return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FRAME_TYPE);
+        return ByteBufAllocator.DEFAULT.buffer(bytes).writeByte(FrameType.REPLICATION);
     }
 
     private void flush() {

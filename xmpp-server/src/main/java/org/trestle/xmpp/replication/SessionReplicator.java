@@ -26,11 +26,11 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.PeerPriorities;
 import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.SessionReplica;
 import org.trestle.xmpp.session.SessionReplication;
-import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.session.StreamManagementLimits;
 
 /**
@@ -67,7 +67,7 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
     public SessionReplicator(
             Cluster cluster,
             Endpoints endpoints,
-            StanzaRouter router,
+            FailoverRouting router,
             Timers timers,
             StreamManagementLimits limits,
             SessionMemory memory,
@@ -101,13 +101,9 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** Returns whether a frame from another node contains replication records. */
-    public static boolean isFrame(ByteBuf frame) {
-        return frame.isReadable() && frame.getByte(frame.readerIndex()) == ReplicationBatcher.FRAME_TYPE;
-    }
-
+    /** Applies the records of a replication frame from another node. */
     public void receive(NodeId from, ByteBuf frame) {
-        store.applyFrame(from, frame.skipBytes(1));
+        store.applyFrame(from, frame);
     }
 
     // Standby assignment and full replication.

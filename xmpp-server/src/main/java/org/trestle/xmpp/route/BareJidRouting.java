@@ -40,23 +40,16 @@ final class BareJidRouting {
         this.meters = meters;
     }
 
-    static boolean isSubscription(Presence.Type type) {
-        return switch (type) {
-            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> true;
-            case AVAILABLE, UNAVAILABLE, ERROR, PROBE -> false;
-        };
-    }
-
     /**
      * Routes a message as in RFC 6121 8.5.2.1.1 and 8.5.2.2.1.
      *
      * @param excludedSession a session to skip because it was found to have ended
      */
-    void message(BareJid account, Message message, Envelope transit, @Nullable String excludedSession) {
+    void message(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
         switch (message.type()) {
-            case NORMAL, CHAT -> deliverToHighestPriority(account, message, transit, excludedSession);
+            case NORMAL, CHAT -> deliverToHighestPriority(account, message, envelope, excludedSession);
             case HEADLINE -> {
-                if (!deliverToAll(account, transit, 0)) {
+                if (!deliverToAll(account, envelope, 0)) {
                     meters.dropped(StanzaDropReason.HEADLINE_TO_NOBODY);
                 }
             }
@@ -67,7 +60,7 @@ final class BareJidRouting {
 
     /** Delivers the message to each resource with the highest non-negative priority. */
     private void deliverToHighestPriority(
-            BareJid account, Message message, Envelope transit, @Nullable String excludedSession) {
+            BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
         List<Binding> bindings = directory.bindings(account.toString());
         int highest = -1;
         int recipients = 0;
@@ -81,7 +74,7 @@ final class BareJidRouting {
             highest = priority;
         }
         if (recipients == 0) {
-            storeOrBounce(account, message, transit);
+            storeOrBounce(account, message, envelope);
             return;
         }
         boolean sent = false;
@@ -89,39 +82,39 @@ final class BareJidRouting {
             Binding binding = bindings.get(i);
             if (Availability.priority(binding) == highest
                     && !binding.session().equals(excludedSession)
-                    && delivery.to(binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, transit)) {
+                    && delivery.to(binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, envelope)) {
                 sent = true;
             }
         }
         if (!sent) {
-            bounces.bounce(transit.stanza(), StanzaBouncer.NODE_UNREACHABLE);
+            bounces.bounce(envelope.stanza(), StanzaBouncer.NODE_UNREACHABLE);
             return;
         }
         int deliveredPriority = highest;
-        carbons.received(account, message, transit, binding -> Availability.priority(binding) == deliveredPriority);
+        carbons.received(account, message, envelope, binding -> Availability.priority(binding) == deliveredPriority);
     }
 
     /**
      * Stores or bounces a message that no resource can receive (RFC 6121 8.5.2.2.1). Resources with negative priority
      * may still get a carbon copy of a stored message.
      */
-    private void storeOrBounce(BareJid account, Message unmarked, Envelope transit) {
-        Message message = hooks.stampedForStorage(unmarked, account, transit);
-        if (services.undeliverable(message, account, transit.source())) {
+    private void storeOrBounce(BareJid account, Message unmarked, Envelope envelope) {
+        Message message = hooks.stampedForStorage(unmarked, account, envelope);
+        if (services.undeliverable(message, account, envelope.source())) {
             meters.count(RouteOutcome.SERVED);
-            carbons.received(account, message, transit, binding -> false);
+            carbons.received(account, message, envelope, binding -> false);
         } else {
             bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
     }
 
     /** RFC 6121 8.5.2.1.2 and 8.5.2.2.2. */
-    void presence(BareJid account, Presence presence, Envelope transit) {
-        boolean isRequest = presence.type() == Presence.Type.PROBE || isSubscription(presence.type());
-        if (isRequest && transit.source() != null && services.presence(presence, account, transit.source())) {
+    void presence(BareJid account, Presence presence, Envelope envelope) {
+        boolean isRequest = presence.type() == Presence.Type.PROBE || StanzaBouncer.isSubscription(presence.type());
+        if (isRequest && envelope.source() != null && services.presence(presence, account, envelope.source())) {
             meters.count(RouteOutcome.SERVED);
         } else if (presence.type() == Presence.Type.ERROR
-                || !deliverToAll(account, transit, Availability.MIN_PRIORITY)) {
+                || !deliverToAll(account, envelope, Availability.MIN_PRIORITY)) {
             meters.dropped(
                     presence.type() == Presence.Type.ERROR
                             ? StanzaDropReason.ERROR_TO_NOBODY
@@ -130,11 +123,11 @@ final class BareJidRouting {
     }
 
     /** Delivers to each available resource with at least this priority. Returns false if there is none. */
-    private boolean deliverToAll(BareJid account, Envelope transit, int lowest) {
+    private boolean deliverToAll(BareJid account, Envelope envelope, int lowest) {
         boolean sent = false;
         for (Binding binding : directory.bindings(account.toString())) {
             if (Availability.isAvailable(binding) && Availability.priority(binding) >= lowest) {
-                sent |= delivery.to(binding, RecipientMode.EACH, transit);
+                sent |= delivery.to(binding, RecipientMode.EACH, envelope);
             }
         }
         return sent;

@@ -42,44 +42,45 @@ final class BusLink {
      * the link is briefly down. A stanza for a component is not, because another connection of the component may be
      * able to take it immediately.
      */
-    boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope transit) {
-        if (!admits(node, transit)) {
+    boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        if (!admits(node, envelope)) {
             return false;
         }
-        Stanza stanza = transit.stanza();
-        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, carried(recipient, endpoint, transit));
+        Stanza stanza = envelope.stanza();
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, routed(recipient, endpoint, envelope));
         Jid to = stanza.to();
         boolean isForSession = to != null && domains.test(to.domain());
-        return sent(node, transit, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
+        return sent(node, envelope, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
     }
 
     /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
-    boolean admits(NodeId node, Envelope transit) {
-        int size = transit.stanza().footprint();
-        Priority sender = transit.priority();
+    boolean admits(NodeId node, Envelope envelope) {
+        int size = envelope.stanza().footprint();
+        Priority sender = envelope.priority();
         boolean signaling =
-                sender == Priority.ANONYMOUS && size <= SMALL_STANZA_BYTES && transit.stanza() instanceof Iq;
+                sender == Priority.ANONYMOUS && size <= SMALL_STANZA_BYTES && envelope.stanza() instanceof Iq;
         return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
     }
 
-    private static Frame.RoutedStanza carried(RecipientMode recipient, @Nullable String endpoint, Envelope transit) {
-        String session = transit.stanza() instanceof Presence || transit.sequenceNumber() != 0 ? transit.session() : "";
+    private static Frame.RoutedStanza routed(RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        String session =
+                envelope.stanza() instanceof Presence || envelope.sequenceNumber() != 0 ? envelope.session() : "";
         return new Frame.RoutedStanza(
                 recipient,
-                transit.hops(),
+                envelope.hops(),
                 endpoint,
                 session,
-                transit.sequenceNumber(),
-                transit.stanza(),
-                transit.source() == null ? null : transit.priority());
+                envelope.sequenceNumber(),
+                envelope.stanza(),
+                envelope.source() == null ? null : envelope.priority());
     }
 
-    private boolean sent(NodeId node, Envelope transit, NodeBus.SendResult verdict) {
+    private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult verdict) {
         if (verdict == NodeBus.SendResult.UNREACHABLE) {
             return false;
         }
-        meters.count(transit.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
-        StanzaSource source = transit.source();
+        meters.count(envelope.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
+        StanzaSource source = envelope.source();
         if (verdict == NodeBus.SendResult.CONGESTED && source != null) {
             Congestion congestion = new Congestion(node);
             source.hold(congestion);
@@ -97,15 +98,15 @@ final class BusLink {
      * Sends a stanza that {@link ComponentResendQueue} tracks to a component connection. It is buffered while the link is
      * down.
      */
-    boolean send(Attachment to, Envelope transit, long queueId, int number) {
-        Frame.RoutedStanza carried = carried(RecipientMode.ONLY, to.connection(), transit);
-        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, carried));
-        return sent(to.node(), transit, bus.sendOrQueue(to.node(), frame));
+    boolean send(Attachment to, Envelope envelope, long queueId, int number) {
+        Frame.RoutedStanza routed = routed(RecipientMode.ONLY, to.connection(), envelope);
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, routed));
+        return sent(to.node(), envelope, bus.sendOrQueue(to.node(), frame));
     }
 
     /** Sends delivery receipts and flushes the link. */
-    void sendReceipts(NodeId node, Frame.Written sendReceipts) {
-        bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, sendReceipts));
+    void sendReceipts(NodeId node, Frame.Receipts receipts) {
+        bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, receipts));
         bus.flush(node);
     }
 
@@ -115,8 +116,8 @@ final class BusLink {
     }
 
     /** Stores a stanza in the bus, which passes it to {@link ReturnedStanzaHandler} when this node is serving. */
-    boolean keepUntilServing(Frame.RoutedStanza carried) {
-        return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, carried));
+    boolean keepUntilServing(Frame.RoutedStanza routed) {
+        return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, routed));
     }
 
     /**

@@ -31,13 +31,13 @@ final class CarbonRouting {
      * Copies a message to the sender's other resources. A message to the sender's own account is copied as received
      * instead.
      */
-    void sent(FullJid sender, Message message, Envelope transit) {
+    void sent(FullJid sender, Message message, Envelope envelope) {
         Jid to = message.to();
         if (to != null && !to.bare().equals(sender.bareJid())) {
             copy(
                     sender.bareJid(),
                     message,
-                    transit,
+                    envelope,
                     RouteHooks.Direction.SENT,
                     binding -> binding.resource().equals(sender.resource()));
         }
@@ -48,14 +48,14 @@ final class CarbonRouting {
      *
      * @param getsOriginal matches the resources that get the original
      */
-    void received(BareJid account, Message message, Envelope transit, Predicate<Binding> getsOriginal) {
-        if (transit.hops() == 0) {
+    void received(BareJid account, Message message, Envelope envelope, Predicate<Binding> getsOriginal) {
+        if (envelope.hops() == 0) {
             FullJid sender =
                     message.from() instanceof FullJid full && full.bareJid().equals(account) ? full : null;
             copy(
                     account,
                     message,
-                    transit,
+                    envelope,
                     RouteHooks.Direction.RECEIVED,
                     binding -> getsOriginal.test(binding)
                             || (sender != null && binding.resource().equals(sender.resource())));
@@ -65,7 +65,7 @@ final class CarbonRouting {
     private void copy(
             BareJid account,
             Message message,
-            Envelope transit,
+            Envelope envelope,
             RouteHooks.Direction direction,
             Predicate<Binding> excluded) {
         RouteHooks.CarbonBuilder copies = hooks.carbons();
@@ -90,7 +90,7 @@ final class CarbonRouting {
                 }
                 Message copy = new Message(
                         message.type(), account.withResource(binding.resource()), account, null, null, content);
-                delivery.to(binding, RecipientMode.EACH, transit.with(copy));
+                delivery.to(binding, RecipientMode.EACH, envelope.with(copy));
             }
         }
     }

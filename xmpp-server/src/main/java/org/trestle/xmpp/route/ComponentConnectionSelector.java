@@ -43,34 +43,34 @@ final class ComponentConnectionSelector {
      *
      * @param excludedConnection a connection that was found to be closed, although the directory may still list it
      */
-    void route(String domain, Envelope transit, @Nullable String excludedConnection) {
-        if (reconnectBuffer.appendIfBuffering(domain, transit)) {
+    void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
+        if (reconnectBuffer.appendIfBuffering(domain, envelope)) {
             return;
         }
         Attachment active = directory.active(domain);
         if (resendQueue.hasUnconfirmedElsewhere(domain, active)) {
-            if (reconnectBuffer.block(domain, transit)) {
+            if (reconnectBuffer.block(domain, envelope)) {
                 resendQueue.await(domain);
             } else {
-                bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+                bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
             }
         } else if (active == null) {
-            routeWithoutConnection(domain, transit);
-        } else if (active.connection().equals(excludedConnection) || !sendTo(active, RecipientMode.ADDRESS, transit)) {
-            routeToStandby(domain, transit, excludedConnection == null ? active.connection() : excludedConnection);
+            routeWithoutConnection(domain, envelope);
+        } else if (active.connection().equals(excludedConnection) || !sendTo(active, RecipientMode.ADDRESS, envelope)) {
+            routeToStandby(domain, envelope, excludedConnection == null ? active.connection() : excludedConnection);
         }
     }
 
-    private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope transit) {
+    private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope envelope) {
         boolean isTracked = receiptsEnabled.getAsBoolean()
                 && !delivery.isHere(connection.node())
-                && transit.hops() <= Envelope.MAX_HOPS;
+                && envelope.hops() <= Envelope.MAX_HOPS;
         if (!isTracked) {
-            return delivery.to(connection.node(), connection.connection(), recipient, transit);
+            return delivery.to(connection.node(), connection.connection(), recipient, envelope);
         }
-        ComponentResendQueue.Outcome outcome = resendQueue.send(connection, transit);
+        ComponentResendQueue.Outcome outcome = resendQueue.send(connection, envelope);
         if (outcome == ComponentResendQueue.Outcome.REFUSED) {
-            bounces.bounce(transit.asSent(), StanzaBouncer.SLOW);
+            bounces.bounce(envelope.asSent(), StanzaBouncer.SLOW);
         }
         return outcome != ComponentResendQueue.Outcome.UNREACHABLE;
     }
@@ -79,18 +79,18 @@ final class ComponentConnectionSelector {
      * Handles a stanza for a component without a directory entry. A connection that is being drained gets stanzas until
      * its stream ends; after that they are buffered until the component reconnects.
      */
-    private void routeWithoutConnection(String domain, Envelope transit) {
+    private void routeWithoutConnection(String domain, Envelope envelope) {
         Endpoint leaving = reconnectBuffer.isReconnecting(domain)
                 ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
                 : null;
-        boolean delivered = leaving != null && delivery.deliverLocally(leaving, RecipientMode.ONLY, transit);
-        if (!delivered && !reconnectBuffer.buffer(domain, transit)) {
-            bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        boolean delivered = leaving != null && delivery.deliverLocally(leaving, RecipientMode.ONLY, envelope);
+        if (!delivered && !reconnectBuffer.buffer(domain, envelope)) {
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
         }
     }
 
     /** Falls back to an older connection when a newer one is gone. */
-    private void routeToStandby(String domain, Envelope transit, String gone) {
+    private void routeToStandby(String domain, Envelope envelope, String gone) {
         long below = Long.MAX_VALUE;
         for (Attachment attachment : directory.attachments(domain)) {
             if (attachment.connection().equals(gone)) {
@@ -98,12 +98,12 @@ final class ComponentConnectionSelector {
             }
         }
         for (Attachment attachment : directory.attachments(domain)) {
-            if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, transit)) {
+            if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, envelope)) {
                 return;
             }
         }
-        if (!reconnectBuffer.buffer(domain, transit)) {
-            bounces.bounce(transit.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        if (!reconnectBuffer.buffer(domain, envelope)) {
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
         }
     }
 }

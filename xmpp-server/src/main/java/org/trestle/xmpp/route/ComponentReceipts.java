@@ -67,7 +67,7 @@ final class ComponentReceipts {
         if (!now.numbersByQueue.isEmpty()) {
             now.last = System.nanoTime();
             now.numbersByQueue.forEach(
-                    (node, numbersByQueue) -> link.sendReceipts(node, new Frame.Written(numbersByQueue)));
+                    (node, numbersByQueue) -> link.sendReceipts(node, new Frame.Receipts(numbersByQueue)));
             now.numbersByQueue.clear();
         }
     }

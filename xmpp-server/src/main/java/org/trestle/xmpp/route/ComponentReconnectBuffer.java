@@ -78,22 +78,22 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     }
 
     /** Queues a stanza behind already buffered ones. Returns false if there are none, or there is no room. */
-    boolean appendIfBuffering(String domain, Envelope transit) {
-        return !queues.isEmpty() && queues.containsKey(new Lane(domain, loop.get())) && buffer(domain, transit);
+    boolean appendIfBuffering(String domain, Envelope envelope) {
+        return !queues.isEmpty() && queues.containsKey(new Lane(domain, loop.get())) && buffer(domain, envelope);
     }
 
     /**
      * Buffers a stanza for a disconnected component. Returns false if the component is not expected to reconnect, or
      * there is no room.
      */
-    boolean buffer(String domain, Envelope transit) {
+    boolean buffer(String domain, Envelope envelope) {
         EventExecutor here = loop.get();
         Lane lane = new Lane(domain, here);
         if (!here.inEventLoop() || !(isReconnecting(domain) || queues.containsKey(lane))) {
             return false;
         }
         Queued waiting = queues.computeIfAbsent(lane, known -> new Queued());
-        if (!add(domain, waiting, transit)) {
+        if (!add(domain, waiting, envelope)) {
             return false;
         }
         if (!isReconnecting(domain) && !waiting.isBlocked) {
@@ -106,10 +106,10 @@ final class ComponentReconnectBuffer implements Directory.Listener {
      * Buffers a stanza until it is {@linkplain #drain drained}, and returns false if there is no room. Must be called
      * on an event loop.
      */
-    boolean block(String domain, Envelope transit) {
+    boolean block(String domain, Envelope envelope) {
         Queued waiting = queues.computeIfAbsent(new Lane(domain, loop.get()), known -> new Queued());
         waiting.isBlocked = true;
-        return add(domain, waiting, transit);
+        return add(domain, waiting, envelope);
     }
 
     /** Removes and returns the stanzas that this event loop has buffered for the component. */
@@ -126,14 +126,14 @@ final class ComponentReconnectBuffer implements Directory.Listener {
         return waiting;
     }
 
-    private boolean add(String domain, Queued waiting, Envelope transit) {
-        int size = transit.stanza().footprint();
-        if (!memory.tryAcquireRouting(size, transit.priority(), waiting.bytes, MAX_QUEUE_BYTES)) {
+    private boolean add(String domain, Queued waiting, Envelope envelope) {
+        int size = envelope.stanza().footprint();
+        if (!memory.tryAcquireRouting(size, envelope.priority(), waiting.bytes, MAX_QUEUE_BYTES)) {
             recordBounced(domain, 1);
             return false;
         }
         waiting.bytes += size;
-        waiting.all.add(transit);
+        waiting.all.add(envelope);
         return true;
     }
 

@@ -33,7 +33,7 @@ final class ComponentResendQueue {
 
     /** Routes a stanza again, avoiding the connection {@code excludedConnection}. */
     interface Rerouter {
-        void route(String domain, Envelope transit, @Nullable String excludedConnection);
+        void route(String domain, Envelope envelope, @Nullable String excludedConnection);
     }
 
     /**
@@ -151,7 +151,7 @@ final class ComponentResendQueue {
     }
 
     /** Sends a stanza to a connection on another node. */
-    Outcome send(Attachment to, Envelope transit) {
+    Outcome send(Attachment to, Envelope envelope) {
         ConnectionQueue queue = currentQueues.get().get(to.domain());
         if (queue == null || !queue.to.connection().equals(to.connection())) {
             queue = new ConnectionQueue(
@@ -160,22 +160,23 @@ final class ComponentResendQueue {
             queues.put(queue.id, queue);
         }
         queue.isSettled();
-        int size = transit.stanza().footprint();
-        if (!link.admits(to.node(), transit)
-                || !memory.tryAcquireRouting(size, transit.priority(), queue.unconfirmedBytes, MAX_UNCONFIRMED_BYTES)) {
+        int size = envelope.stanza().footprint();
+        if (!link.admits(to.node(), envelope)
+                || !memory.tryAcquireRouting(
+                        size, envelope.priority(), queue.unconfirmedBytes, MAX_UNCONFIRMED_BYTES)) {
             return Outcome.REFUSED;
         }
         queue.unconfirmedBytes += size;
-        if (!link.send(to, transit, queue.id, queue.settled + queue.unconfirmed.size() + 1)) {
+        if (!link.send(to, envelope, queue.id, queue.settled + queue.unconfirmed.size() + 1)) {
             queue.release(size);
             return Outcome.UNREACHABLE;
         }
-        queue.unconfirmed.add(transit);
+        queue.unconfirmed.add(envelope);
         return Outcome.SENT;
     }
 
     /** Applies the receipts from another node. Thread-safe. */
-    void written(Frame.Written receipts) {
+    void written(Frame.Receipts receipts) {
         receipts.numbersByQueue().forEach((id, number) -> {
             ConnectionQueue queue = queues.get(id);
             if (queue != null) {

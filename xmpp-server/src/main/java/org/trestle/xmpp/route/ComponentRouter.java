@@ -24,7 +24,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * acknowledgements, so a stanza counts as delivered once it is written to the component's socket. Until then, the
  * sender's node can resend it to the next connection. Thread-safe.
  */
-final class ComponentRouter implements Directory.Listener {
+final class ComponentRouter implements ComponentDelivery, Directory.Listener {
     private final Cluster cluster;
     private final BusLink link;
     private final ComponentReceipts receipts;
@@ -51,7 +51,7 @@ final class ComponentRouter implements Directory.Listener {
                 directory,
                 new DrainingNodes(cluster.tables()),
                 link::loop,
-                transit -> route(transit, null),
+                envelope -> route(envelope, null),
                 parts.memory(),
                 meters);
         resendQueue = new ComponentResendQueue(directory, link, reconnectBuffer, parts.memory(), this::route, unknown);
@@ -66,29 +66,29 @@ final class ComponentRouter implements Directory.Listener {
         receiptsEnabled = cluster.level() >= Cluster.LEVEL_COMPONENT_RECEIPTS;
     }
 
-    private void route(Envelope transit, @Nullable String excludedConnection) {
-        route(Router.receiver(transit.stanza()).domain(), transit, excludedConnection);
+    private void route(Envelope envelope, @Nullable String excludedConnection) {
+        route(envelope.recipient().domain(), envelope, excludedConnection);
     }
 
     /**
      * See {@link ComponentConnectionSelector#route}. This switches to the sender's event loop, which keeps the stanzas of one sender
      * in order.
      */
-    void route(String domain, Envelope transit, @Nullable String excludedConnection) {
-        if (transit.source() instanceof Endpoint source) {
+    void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
+        if (envelope.source() instanceof Endpoint source) {
             if (source.loop().inEventLoop()) {
-                rules.route(domain, transit, excludedConnection);
+                rules.route(domain, envelope, excludedConnection);
             } else {
-                source.runLater(() -> rules.route(domain, transit, excludedConnection));
+                source.runLater(() -> rules.route(domain, envelope, excludedConnection));
             }
             return;
         }
         EventExecutor loop = link.loop();
         if (loop.inEventLoop()) {
-            rules.route(domain, transit, excludedConnection);
+            rules.route(domain, envelope, excludedConnection);
         } else {
             try {
-                loop.execute(() -> rules.route(domain, transit, excludedConnection));
+                loop.execute(() -> rules.route(domain, envelope, excludedConnection));
             } catch (RejectedExecutionException stopped) {
                 return; // The event loop has shut down, so there is no sender left to notify.
             }
@@ -107,18 +107,19 @@ final class ComponentRouter implements Directory.Listener {
         cluster.bus().whenDrained(node, () -> resendQueue.nodeLost(node));
     }
 
-    /** Handles a control frame about components. Returns false for any other frame. */
-    boolean handleControlFrame(Frame frame) {
-        if (frame instanceof Frame.Written written) {
-            resendQueue.written(written);
-        } else if (frame instanceof Frame.ConnectionClosed connectionClosed) {
-            resendQueue.resendUnconfirmed(connectionClosed.connection());
-        } else if (frame instanceof Frame.ComponentDisconnected componentDisconnected) {
-            reconnectBuffer.expectReconnect(componentDisconnected.domain());
-        } else {
-            return false;
-        }
-        return true;
+    /** Applies the delivery receipts of another node. */
+    public void onReceipts(Frame.Receipts received) {
+        resendQueue.written(received);
+    }
+
+    /** Resends the unconfirmed stanzas of a connection that has closed on another node. */
+    public void onRemoteConnectionClosed(String connection) {
+        resendQueue.resendUnconfirmed(connection);
+    }
+
+    /** Starts buffering for a component that has lost a connection to another node. */
+    public void onRemoteDisconnect(String domain) {
+        reconnectBuffer.expectReconnect(domain);
     }
 
     RemoteSource.Receipt receipt(Frame.Tracked tracked) {
@@ -129,27 +130,27 @@ final class ComponentRouter implements Directory.Listener {
         return resendQueue.isOwn(queueId);
     }
 
-    /** See {@link org.trestle.xmpp.session.StanzaRouter#sendReceipts}. */
-    void sendReceipts() {
+    @Override
+    public void sendReceipts() {
         receipts.send();
     }
 
-    /** See {@link org.trestle.xmpp.session.StanzaRouter#rerouteUnwritten}. */
-    void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
-        Envelope transit = new Envelope(stanza, source, 1);
-        if (!RemoteSource.isTrackedBySender(transit)) {
-            route(transit, connection);
+    @Override
+    public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
+        Envelope envelope = new Envelope(stanza, source, 1);
+        if (!RemoteSource.isTrackedBySender(envelope)) {
+            route(envelope, connection);
         }
     }
 
-    /** See {@link org.trestle.xmpp.session.StanzaRouter#componentDisconnected}. */
-    void componentDisconnected(String domain) {
+    @Override
+    public void componentDisconnected(String domain) {
         reconnectBuffer.expectReconnect(domain);
         broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ComponentDisconnected(domain)));
     }
 
-    /** See {@link org.trestle.xmpp.session.StanzaRouter#componentConnectionClosed}. */
-    void connectionClosed(String connection) {
+    @Override
+    public void componentConnectionClosed(String connection) {
         receipts.sendNow(); // No receipt for this connection may follow the next frame.
         broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ConnectionClosed(connection)));
     }

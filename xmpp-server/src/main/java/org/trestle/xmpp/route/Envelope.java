@@ -2,6 +2,7 @@ package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.StanzaSource;
@@ -35,6 +36,19 @@ record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String s
     /** Returns the priority with which the stanza is queued. One without a source is the server's own, or was accepted earlier. */
     Priority priority() {
         return source == null ? Priority.RESERVED : source.priority();
+    }
+
+    /** Returns the {@code to} address, which every routed stanza has. */
+    public Jid recipient() {
+        return recipient(stanza);
+    }
+
+    public static Jid recipient(Stanza stanza) {
+        Jid to = stanza.to();
+        if (to == null) {
+            throw new IllegalArgumentException("a routed stanza must have a recipient");
+        }
+        return to;
     }
 
     /** Returns this stanza with its hop count incremented. */

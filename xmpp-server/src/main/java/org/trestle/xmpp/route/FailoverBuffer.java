@@ -26,12 +26,12 @@ final class FailoverBuffer implements Directory.Listener {
 
     /** Receives the stanzas that are released from the buffer. */
     interface Listener {
-        void deliver(Binding to, RecipientMode recipient, Envelope transit);
+        void deliver(Binding to, RecipientMode recipient, Envelope envelope);
 
-        void ended(String session, RecipientMode recipient, Envelope transit);
+        void ended(String session, RecipientMode recipient, Envelope envelope);
     }
 
-    private record Held(RecipientMode recipient, Envelope transit) {}
+    private record Held(RecipientMode recipient, Envelope envelope) {}
 
     /** The stanzas for one session. */
     private static final class HeldQueue {
@@ -68,7 +68,7 @@ final class FailoverBuffer implements Directory.Listener {
      *
      * @param missing whether the directory places the session on this node although it is not registered
      */
-    boolean buffer(Binding to, RecipientMode recipient, Envelope transit, boolean missing) {
+    boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
         if (bus.hasPendingReturns()) {
             bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
         }
@@ -79,7 +79,7 @@ final class FailoverBuffer implements Directory.Listener {
         EventExecutor loop = bus.loop();
         if (!loop.inEventLoop()) {
             if (waits) {
-                loop.execute(() -> redeliver(to, recipient, transit));
+                loop.execute(() -> redeliver(to, recipient, envelope));
             }
             return waits;
         }
@@ -95,15 +95,15 @@ final class FailoverBuffer implements Directory.Listener {
         }
         Lane lane = lanes.getOrDefault(loop, new Lane());
         HeldQueue queue = lane.bySession.getOrDefault(to.session(), new HeldQueue());
-        int size = transit.stanza().footprint();
-        long maxLaneBytes = transit.priority().shareOf(MAX_LOOP_BYTES);
+        int size = envelope.stanza().footprint();
+        long maxLaneBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
         if (lane.bytes + size > maxLaneBytes
-                || !memory.tryAcquireRouting(size, transit.priority(), queue.bytes, MAX_SESSION_BYTES)) {
+                || !memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_SESSION_BYTES)) {
             return false;
         }
         lane.bytes += size;
         queue.bytes += size;
-        queue.all.add(new Held(recipient, transit));
+        queue.all.add(new Held(recipient, envelope));
         lane.bySession.put(to.session(), queue);
         lanes.put(loop, lane);
         if (!stillWaits(to)) {
@@ -136,16 +136,16 @@ final class FailoverBuffer implements Directory.Listener {
         lane.bytes -= held.bytes;
         memory.routing().release(held.bytes);
         for (Held each : held.all) {
-            redeliver(of, each.recipient, each.transit);
+            redeliver(of, each.recipient, each.envelope);
         }
     }
 
-    private void redeliver(Binding of, RecipientMode recipient, Envelope transit) {
+    private void redeliver(Binding of, RecipientMode recipient, Envelope envelope) {
         Binding now = directory.binding(of.account(), of.resource());
         if (now != null && now.session().equals(of.session())) {
-            listener.deliver(now, recipient, transit);
+            listener.deliver(now, recipient, envelope);
         } else {
-            listener.ended(of.session(), recipient, transit);
+            listener.ended(of.session(), recipient, envelope);
         }
     }
 

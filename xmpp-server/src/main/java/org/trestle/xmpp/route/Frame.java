@@ -48,9 +48,9 @@ sealed interface Frame {
     record Tracked(long queueId, int number, RoutedStanza routed) implements Frame {}
 
     /** Delivery receipts: for each queue ID, the highest number that was written to the component's socket. */
-    record Written(Map<Long, Integer> numbersByQueue) implements Frame {}
+    record Receipts(Map<Long, Integer> numbersByQueue) implements Frame {}
 
-    /** A component connection has closed. Stanzas without an earlier {@link Written} receipt were not delivered. */
+    /** A component connection has closed. Stanzas without an earlier {@link Receipts} receipt were not delivered. */
     record ConnectionClosed(String connection) implements Frame {}
 
     /** A component has lost a connection and may reconnect. */

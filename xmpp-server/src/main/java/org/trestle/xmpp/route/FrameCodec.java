@@ -22,17 +22,8 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  *
  * <p>The bits above the lower 32 of the sequence number hold the priority of the sender. Earlier releases ignore them.
  */
-@SuppressWarnings("EnumOrdinal") // The ordinals of Recipient are part of the frame format.
+@SuppressWarnings("EnumOrdinal") // The ordinals of RecipientMode are part of the frame format.
 final class FrameCodec {
-    private static final int STANZA = 0x10;
-    private static final int PAUSE = 0x11;
-    private static final int RESUME = 0x12;
-    private static final int SEEN = 0x13;
-    private static final int UNSEEN = 0x14;
-    private static final int TRACKED = 0x15;
-    private static final int WRITTEN = 0x16;
-    private static final int CONNECTION_CLOSED = 0x17;
-    private static final int COMPONENT_DISCONNECTED = 0x18;
 
     private static final int HAS_ID = 0x10;
     private static final int HAS_LANG = 0x20;
@@ -63,9 +54,9 @@ final class FrameCodec {
         long numberAndPriority = priority << Integer.SIZE | Integer.toUnsignedLong(routed.number());
         ByteBuf out = allocator.buffer(payload.length + to.length() + from.length() + 96);
         if (queueId != 0) {
-            out.writeByte(TRACKED).writeLong(queueId).writeInt(number);
+            out.writeByte(FrameType.TRACKED).writeLong(queueId).writeInt(number);
         }
-        out.writeByte(STANZA);
+        out.writeByte(FrameType.STANZA);
         out.writeByte(StanzaCodec.kindAndType(stanza));
         out.writeByte(routed.recipient().ordinal()
                 | (routed.hops() << 2)
@@ -95,44 +86,46 @@ final class FrameCodec {
     }
 
     static ByteBuf encode(ByteBufAllocator allocator, Frame.FlowControl flow) {
-        ByteBuf out = allocator.buffer(128).writeByte(flow.on() ? RESUME : PAUSE);
+        ByteBuf out = allocator.buffer(128).writeByte(flow.on() ? FrameType.RESUME : FrameType.PAUSE);
         StanzaCodec.text(out, flow.source().toString());
         StanzaCodec.text(out, flow.holder());
         return out;
     }
 
     static ByteBuf encode(ByteBufAllocator allocator, Frame.PresenceSeen seen) {
-        ByteBuf out = allocator.buffer(128).writeByte(seen.available() ? SEEN : UNSEEN);
+        ByteBuf out = allocator
+                .buffer(128)
+                .writeByte(seen.available() ? FrameType.PRESENCE_AVAILABLE : FrameType.PRESENCE_UNAVAILABLE);
         StanzaCodec.text(out, seen.from().jid().toString());
         StanzaCodec.text(out, seen.from().session());
         StanzaCodec.text(out, seen.to().toString());
         return out;
     }
 
-    static ByteBuf encode(ByteBufAllocator allocator, Frame.Written written) {
+    static ByteBuf encode(ByteBufAllocator allocator, Frame.Receipts written) {
         ByteBuf out = allocator
                 .buffer(1 + written.numbersByQueue().size() * (Long.BYTES + Integer.BYTES))
-                .writeByte(WRITTEN);
+                .writeByte(FrameType.RECEIPTS);
         written.numbersByQueue()
                 .forEach((queueId, number) -> out.writeLong(queueId).writeInt(number));
         return out;
     }
 
     static ByteBuf encode(ByteBufAllocator allocator, Frame.ConnectionClosed over) {
-        ByteBuf out = allocator.buffer(64).writeByte(CONNECTION_CLOSED);
+        ByteBuf out = allocator.buffer(64).writeByte(FrameType.CONNECTION_CLOSED);
         StanzaCodec.text(out, over.connection());
         return out;
     }
 
     static ByteBuf encode(ByteBufAllocator allocator, Frame.ComponentDisconnected away) {
-        ByteBuf out = allocator.buffer(64).writeByte(COMPONENT_DISCONNECTED);
+        ByteBuf out = allocator.buffer(64).writeByte(FrameType.COMPONENT_DISCONNECTED);
         StanzaCodec.text(out, away.domain());
         return out;
     }
 
     static boolean isStanza(ByteBuf in) {
-        int kind = in.isReadable() ? in.getByte(in.readerIndex()) : 0;
-        return kind == STANZA || kind == TRACKED;
+        int kind = FrameType.of(in);
+        return kind == FrameType.STANZA || kind == FrameType.TRACKED;
     }
 
     /** @throws IllegalArgumentException when these bytes are not a frame of this version */
@@ -140,29 +133,29 @@ final class FrameCodec {
         try {
             int kind = in.readByte();
             return switch (kind) {
-                case STANZA -> routed(in);
-                case TRACKED -> {
+                case FrameType.STANZA -> routed(in);
+                case FrameType.TRACKED -> {
                     long queueId = in.readLong();
                     int number = in.readInt();
-                    if (in.readByte() != STANZA) {
+                    if (in.readByte() != FrameType.STANZA) {
                         throw new IllegalArgumentException("a tracked frame contains no stanza");
                     }
                     yield new Frame.Tracked(queueId, number, routed(in));
                 }
-                case WRITTEN -> {
+                case FrameType.RECEIPTS -> {
                     Map<Long, Integer> numbersByQueue = new HashMap<>();
                     while (in.isReadable()) {
                         numbersByQueue.put(in.readLong(), in.readInt());
                     }
-                    yield new Frame.Written(numbersByQueue);
+                    yield new Frame.Receipts(numbersByQueue);
                 }
-                case CONNECTION_CLOSED -> new Frame.ConnectionClosed(StanzaCodec.text(in));
-                case COMPONENT_DISCONNECTED -> new Frame.ComponentDisconnected(StanzaCodec.text(in));
-                case PAUSE, RESUME ->
-                    new Frame.FlowControl(kind == RESUME, Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in));
-                case SEEN, UNSEEN ->
+                case FrameType.CONNECTION_CLOSED -> new Frame.ConnectionClosed(StanzaCodec.text(in));
+                case FrameType.COMPONENT_DISCONNECTED -> new Frame.ComponentDisconnected(StanzaCodec.text(in));
+                case FrameType.PAUSE, FrameType.RESUME ->
+                    new Frame.FlowControl(kind == FrameType.RESUME, Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in));
+                case FrameType.PRESENCE_AVAILABLE, FrameType.PRESENCE_UNAVAILABLE ->
                     new Frame.PresenceSeen(
-                            kind == SEEN,
+                            kind == FrameType.PRESENCE_AVAILABLE,
                             new PresenceOrigin(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
                             Jid.of(StanzaCodec.text(in)));
                 default -> throw new IllegalArgumentException("frame of kind " + kind);

@@ -21,7 +21,7 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
-import org.trestle.xmpp.session.SessionReplica;
+import org.trestle.xmpp.session.PresenceSender;
 import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 
@@ -63,13 +63,16 @@ final class PresenceTracker implements Directory.Listener {
     }
 
     /** Returns whether an available presence must be refused because its anonymous sender has used up its share of the ledger. */
-    boolean refuses(Presence presence, Envelope transit, Endpoint endpoint) {
+    boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        if (transit.priority() != Priority.ANONYMOUS || from == null || to == null || from.equals(endpoint.address())) {
+        if (envelope.priority() != Priority.ANONYMOUS
+                || from == null
+                || to == null
+                || from.equals(endpoint.address())) {
             return false;
         }
-        PresenceOrigin sender = PresenceOrigin.of(from, transit.source());
+        PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
         return !ledger.hasFew(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
     }
 
@@ -81,12 +84,12 @@ final class PresenceTracker implements Directory.Listener {
     }
 
     /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
-    void onAvailable(Presence presence, Envelope transit, Endpoint endpoint) {
+    void onAvailable(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
         if (from != null && to != null && !from.equals(endpoint.address())) {
-            PresenceOrigin sender = PresenceOrigin.of(from, transit.source());
-            if (!remember(sender, watcher(endpoint, to), transit.priority())) {
+            PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
+            if (!remember(sender, watcher(endpoint, to), envelope.priority())) {
                 return;
             }
             if (endpoint instanceof ClientSession session) {
@@ -136,18 +139,17 @@ final class PresenceTracker implements Directory.Listener {
         return true;
     }
 
-    Set<SessionReplica.PresenceSender> presenceSenders(ClientSession session) {
-        Set<SessionReplica.PresenceSender> all = new HashSet<>();
+    Set<PresenceSender> presenceSenders(ClientSession session) {
+        Set<PresenceSender> all = new HashSet<>();
         ledger.forEach(
                 session.audience(),
-                (from, to) ->
-                        all.add(new SessionReplica.PresenceSender(from.jid().toString(), from.session())));
+                (from, to) -> all.add(new PresenceSender(from.jid().toString(), from.session())));
         return all;
     }
 
     /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
-    void restorePresenceSenders(ClientSession session, Set<SessionReplica.PresenceSender> known) {
-        for (SessionReplica.PresenceSender each : known) {
+    void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
+        for (PresenceSender each : known) {
             remember(
                     new PresenceOrigin(Jid.of(each.jid()), each.session()),
                     new PresenceLedger.Watcher(session.audience(), session.address()),

@@ -33,8 +33,8 @@ final class RemoteSource implements StanzaSource {
     }
 
     /** Returns whether the sender's node resends the stanza to another connection unless it gets a receipt. */
-    static boolean isTrackedBySender(Envelope transit) {
-        return transit.source() instanceof RemoteSource remote && remote.receipt != null;
+    static boolean isTrackedBySender(Envelope envelope) {
+        return envelope.source() instanceof RemoteSource remote && remote.receipt != null;
     }
 
     @Override

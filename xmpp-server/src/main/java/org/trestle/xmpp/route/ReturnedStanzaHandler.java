@@ -63,26 +63,26 @@ final class ReturnedStanzaHandler {
             if (!isOwn.test(tracked.queueId())) {
                 handleUnknownComponentOutcome(tracked.routed().stanza());
             }
-        } else if (frame instanceof Frame.RoutedStanza carried) {
-            returned(carried, returnedFrame);
+        } else if (frame instanceof Frame.RoutedStanza routed) {
+            returned(routed, returnedFrame);
         }
     }
 
-    private void returned(Frame.RoutedStanza carried, NodeBus.ReturnedFrame returnedFrame) {
-        Stanza stanza = carried.stanza();
+    private void returned(Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
+        Stanza stanza = routed.stanza();
         Jid to = stanza.to();
         if (to == null) {
             throw new IllegalArgumentException("a stanza on the bus must have a recipient");
         }
-        Binding survivor = domains.test(to.domain()) ? survivor(to, carried, returnedFrame) : null;
+        Binding survivor = domains.test(to.domain()) ? survivor(to, routed, returnedFrame) : null;
         if (survivor != null) {
-            resendToSurvivor(survivor, carried, returnedFrame);
+            resendToSurvivor(survivor, routed, returnedFrame);
         } else if (returnedFrame.acknowledged()) {
             return; // The stanza had arrived, and its recipient did not survive the node.
         } else if (!domains.test(to.domain())) {
             handleUnknownComponentOutcome(stanza);
         } else if (stanza instanceof Message message) {
-            message(message, to, carried, returnedFrame);
+            message(message, to, routed, returnedFrame);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY); // A new session probes for presence itself.
         } else {
@@ -91,11 +91,11 @@ final class ReturnedStanzaHandler {
     }
 
     /** Returns the session to which the stanza was sent if it has survived its node, or else null. */
-    private @Nullable Binding survivor(Jid to, Frame.RoutedStanza carried, NodeBus.ReturnedFrame returnedFrame) {
-        String endpoint = carried.endpoint();
+    private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
+        String endpoint = routed.endpoint();
         // Its node may have lost the quorum together with this one, and the log entry that records this may still be
         // pending.
-        boolean isInDoubt = returnedFrame.acknowledged() && carried.number() != 0;
+        boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null
                         && (now.waiting() || !now.node().equals(returnedFrame.node()) || isInDoubt)
@@ -105,25 +105,25 @@ final class ReturnedStanzaHandler {
     }
 
     /** Resends a stanza to a surviving session, which filters duplicates by sequence number. */
-    private void resendToSurvivor(Binding session, Frame.RoutedStanza carried, NodeBus.ReturnedFrame returnedFrame) {
-        Stanza stanza = carried.stanza();
+    private void resendToSurvivor(Binding session, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
+        Stanza stanza = routed.stanza();
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
-        if (returnedFrame.acknowledged() && carried.number() == 0 && !isRepeatable) {
+        if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
             return; // A duplicate could not be detected, and the stanza has most probably arrived.
         }
-        Envelope again = new Envelope(stanza, null, 1, carried.session(), carried.number());
-        if (!delivery.to(session, carried.recipient(), again)) {
-            delivery.endpointEnded(session.session(), carried.recipient(), again);
+        Envelope again = new Envelope(stanza, null, 1, routed.session(), routed.number());
+        if (!delivery.to(session, routed.recipient(), again)) {
+            delivery.endpointEnded(session.session(), routed.recipient(), again);
         }
     }
 
-    private void message(Message message, Jid to, Frame.RoutedStanza carried, NodeBus.ReturnedFrame returnedFrame) {
-        boolean copy = carried.recipient() == RecipientMode.EACH;
+    private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
+        boolean copy = routed.recipient() == RecipientMode.EACH;
         Envelope again = new Envelope(
-                undelivered.withDelayStamp(message, returnedFrame.at()), null, 1, carried.session(), carried.number());
-        Binding currentSession = currentSession(to, carried.endpoint());
-        if (currentSession != null && carried.recipient() != RecipientMode.ADDRESS) {
-            if (!delivery.to(currentSession, carried.recipient(), again)) {
+                undelivered.withDelayStamp(message, returnedFrame.at()), null, 1, routed.session(), routed.number());
+        Binding currentSession = currentSession(to, routed.endpoint());
+        if (currentSession != null && routed.recipient() != RecipientMode.ADDRESS) {
+            if (!delivery.to(currentSession, routed.recipient(), again)) {
                 router.reroute(again, currentSession.session());
             }
         } else if (currentSession == null

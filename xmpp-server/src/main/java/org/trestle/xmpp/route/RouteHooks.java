@@ -114,11 +114,11 @@ public final class RouteHooks {
     }
 
     /** Stamps a message that is stored, so that the store recognizes a duplicate after a failover. */
-    Message stampedForStorage(Message message, BareJid account, Envelope transit) {
+    Message stampedForStorage(Message message, BareJid account, Envelope envelope) {
         Stamper hook = stamp;
-        return hook == null || transit.sequenceNumber() == 0
+        return hook == null || envelope.sequenceNumber() == 0
                 ? stamped(message, account)
-                : hook.stampedDeterministically(message, account, transit.session(), transit.sequenceNumber());
+                : hook.stampedDeterministically(message, account, envelope.session(), envelope.sequenceNumber());
     }
 
     @Nullable

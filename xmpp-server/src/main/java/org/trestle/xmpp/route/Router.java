@@ -1,24 +1,21 @@
 package org.trestle.xmpp.route;
 
 import io.netty.buffer.ByteBuf;
-import java.time.Instant;
-import java.util.Set;
-import java.util.function.BiPredicate;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.session.LocalDomains;
-import org.trestle.xmpp.session.PeerPriorities;
-import org.trestle.xmpp.session.SessionReplica;
 import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
@@ -33,67 +30,62 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * loop, takes no locks, and does not parse payloads.
  */
 public final class Router implements StanzaRouter {
+    private final RouterParts parts;
     private final Directory directory;
-    private final LocalDomains domains;
+
     private final DomainClassifier domainClassifier;
     private final LocalServices services;
-    private final PeerPriorities priorities;
     private final RouteMeters meters;
     private final StanzaBouncer bounces;
     private final NodeBus bus;
     private final BusLink link;
     private final PresenceTracker presenceTracker;
-    private final RemoteBackpressure holds;
     private final StanzaDispatcher delivery;
     private final BareJidRouting accounts;
     private final ComponentRouter components;
     private final RouteHooks hooks;
     private final CarbonRouting carbons;
-    private final UndeliveredStanzaPolicy undelivered;
+
     private final ReturnedStanzaHandler returns;
-    private final FailoverBuffer failoverBuffer;
-    private volatile BiPredicate<NodeId, ByteBuf> frameInterceptor = (node, frame) -> false;
+    private final FailoverRouter failover;
     private final Subscription subscription;
     private final Subscription bufferSubscription;
 
     /**
-     * Offers every frame from another node to {@code interceptor} first, which returns whether it has consumed the frame.
-     * Must be called before the first frame arrives.
+     * Creates the router. It receives nothing from other nodes until {@link #receiveFrames} is called.
+     *
+     * @param isComponent whether a component may connect as a domain; this selects the error while it is disconnected
+     * @param services handles the stanzas that the server answers itself
+     * @param hooks the routing hooks of the features
      */
-    public void interceptFrames(BiPredicate<NodeId, ByteBuf> interceptor) {
-        frameInterceptor = interceptor;
-        bus.receiveLate((node, frame) -> receivedFromLostNode(node, frame));
-    }
-
-    /** Creates the router and starts receiving frames from other nodes. */
-    public Router(RouterParts parts) {
+    public Router(RouterParts parts, Predicate<String> isComponent, LocalServices services, RouteHooks hooks) {
+        this.parts = parts;
         directory = parts.cluster().directory();
-        domains = parts.domains();
-        hooks = parts.hooks();
-        priorities = parts.priorities();
-        services = parts.services();
-        domainClassifier = new DomainClassifier(domains, directory, parts.isComponent(), services.domains()::serves);
+        LocalDomains domains = parts.domains();
+        this.hooks = hooks;
+        this.services = services;
+        domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
         meters = new RouteMeters(parts.registry());
-        bounces = new StanzaBouncer((reply, source) -> dispatch(new Envelope(reply, source, 0), null), meters);
+        bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
         link = new BusLink(parts.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(parts, link, meters);
-        holds = new RemoteBackpressure(parts);
-        failoverBuffer = new FailoverBuffer(
+
+        FailoverBuffer failoverBuffer = new FailoverBuffer(
                 directory,
                 parts.cluster().bus(),
                 parts.memory(),
                 parts.endpoints()::isExpected,
                 new FailoverBuffer.Listener() {
                     @Override
-                    public void deliver(Binding to, RecipientMode recipient, Envelope transit) {
-                        if (!delivery.to(to, recipient, transit)) {
-                            ended(to.session(), recipient, transit);
+                    public void deliver(Binding to, RecipientMode recipient, Envelope envelope) {
+                        if (!delivery.to(to, recipient, envelope)) {
+                            ended(to.session(), recipient, envelope);
                         }
                     }
 
                     @Override
-                    public void ended(String session, RecipientMode recipient, Envelope transit) {
-                        delivery.endpointEnded(session, recipient, transit);
+                    public void ended(String session, RecipientMode recipient, Envelope envelope) {
+                        delivery.endpointEnded(session, recipient, envelope);
                     }
                 });
         delivery = new StanzaDispatcher(parts, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
@@ -104,16 +96,39 @@ public final class Router implements StanzaRouter {
                 delivery.deliverLocally(endpoint, RecipientMode.EACH, new Envelope(unavailable, null, 0));
             }
         });
-        undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
+        UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         components = new ComponentRouter(parts, link, delivery, bounces, meters, this::handleUnknownOutcome);
         returns = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
+        failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
         parts.endpoints().onRemoved(presenceTracker::removed);
         bus = parts.cluster().bus();
         bus.onReturned(returns::returned);
-        bus.receive(this::received);
+    }
+
+    /** Starts receiving frames from other nodes. {@code replication} gets the records of each replication frame. */
+    public void receiveFrames(BiConsumer<NodeId, ByteBuf> replication) {
+        new FrameDispatcher(
+                        parts,
+                        link,
+                        envelope -> dispatch(envelope, null),
+                        delivery,
+                        components,
+                        presenceTracker,
+                        new RemoteBackpressure(parts),
+                        replication,
+                        meters)
+                .start(bus);
+    }
+
+    public ComponentDelivery componentDelivery() {
+        return components;
+    }
+
+    public FailoverRouting failover() {
+        return failover;
     }
 
     @Override
@@ -122,45 +137,10 @@ public final class Router implements StanzaRouter {
         if (refusal != null) {
             refused(Envelope.of(stanza, source), refusal);
         } else if (stanza instanceof Message message) {
-            message(message, source);
+            routeMessage(message, source);
         } else {
             dispatch(Envelope.of(stanza, source), null);
         }
-    }
-
-    @Override
-    public void sendReceipts() {
-        components.sendReceipts();
-    }
-
-    @Override
-    public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
-        components.rerouteUnwritten(stanza, source, connection);
-    }
-
-    @Override
-    public void componentDisconnected(String domain) {
-        components.componentDisconnected(domain);
-    }
-
-    @Override
-    public void componentConnectionClosed(String connection) {
-        components.connectionClosed(connection);
-    }
-
-    @Override
-    public void sessionArrived(Binding routeToLocalDomain) {
-        failoverBuffer.arrived(routeToLocalDomain);
-    }
-
-    @Override
-    public Set<SessionReplica.PresenceSender> presenceSenders(ClientSession session) {
-        return presenceTracker.presenceSenders(session);
-    }
-
-    @Override
-    public void restorePresenceSenders(ClientSession session, Set<SessionReplica.PresenceSender> known) {
-        presenceTracker.restorePresenceSenders(session, known);
     }
 
     @Override
@@ -168,124 +148,97 @@ public final class Router implements StanzaRouter {
         return link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ADDRESS, 0, null, "", 0, message));
     }
 
-    @Override
-    public void routeWhenServing(String session, Stanza stanza, String sender, int number) {
-        if (!link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ONLY, 0, session, sender, number, stanza))) {
-            meters.dropped(StanzaDropReason.FRAME);
-        }
-    }
-
-    @Override
-    public void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session) {
-        if (!(stanza instanceof Message message)) {
-            undelivered.bounceOrDrop(stanza);
-        } else if (undelivered.isDeliveredToOtherResource(message, copy, position, session)) {
-            meters.dropped(StanzaDropReason.ELSEWHERE);
-        } else {
-            // The hop count is 1 because the message was already stamped and carbon-copied when it was first routed.
-            dispatch(new Envelope(undelivered.withDelayStamp(message, at), null, 1), session);
-        }
-    }
-
     /** Handles a stanza that a component may or may not have received. */
-    private void handleUnknownOutcome(Envelope transit) {
-        returns.handleUnknownComponentOutcome(transit.stanza());
+    private void handleUnknownOutcome(Envelope envelope) {
+        returns.handleUnknownComponentOutcome(envelope.stanza());
     }
 
-    private void refused(Envelope transit, RouteHooks.Refusal refusal) {
+    private void refused(Envelope envelope, RouteHooks.Refusal refusal) {
         StanzaError error = refusal.error();
         if (error == null) {
             meters.dropped(StanzaDropReason.SCREENED);
         } else {
-            bounces.bounce(transit.asSent(), error);
+            bounces.bounce(envelope.asSent(), error);
         }
     }
 
     /** Routes a message. The server's own messages, which have no source, get no stanza ID here and no sent carbons. */
-    private void message(Message message, @Nullable StanzaSource source) {
-        Jid to = receiver(message);
-        DomainKind server = domainClassifier.of(to.domain());
+    private void routeMessage(Message message, @Nullable StanzaSource source) {
+        Jid to = Envelope.recipient(message);
+        DomainKind kind = domainClassifier.of(to.domain());
         Message stamped = message;
-        BareJid account = source == null || server != DomainKind.ACCOUNTS ? null : account(to);
+        BareJid account = source == null || kind != DomainKind.ACCOUNTS ? null : account(to);
         if (account != null) {
             stamped = hooks.sanitized(message, account);
             if (directory.bindings(account.toString()).size() > 1) {
                 stamped = hooks.stamped(stamped, account);
             }
         }
-        Envelope transit = Envelope.of(stamped, source);
-        dispatch(server, to, transit, null);
+        Envelope envelope = Envelope.of(stamped, source);
+        dispatch(kind, to, envelope, null);
         if (source instanceof ClientSession session) {
-            carbons.sent(session.address(), message, transit);
+            carbons.sent(session.address(), message, envelope);
         }
     }
 
     private static @Nullable BareJid account(Jid to) {
-        if (to instanceof FullJid routeToFullJid) {
-            return routeToFullJid.bareJid();
+        if (to instanceof FullJid full) {
+            return full.bareJid();
         }
         return to instanceof BareJid bare ? bare : null;
     }
 
-    static Jid receiver(Stanza stanza) {
-        Jid to = stanza.to();
-        if (to == null) {
-            throw new IllegalArgumentException("a routed stanza must have a recipient");
-        }
-        return to;
-    }
-
     /** @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it */
-    private void dispatch(Envelope transit, @Nullable String excludedEndpoint) {
-        Jid to = receiver(transit.stanza());
-        dispatch(domainClassifier.of(to.domain()), to, transit, excludedEndpoint);
+    private void dispatch(Envelope envelope, @Nullable String excludedEndpoint) {
+        Jid to = envelope.recipient();
+        dispatch(domainClassifier.of(to.domain()), to, envelope, excludedEndpoint);
     }
 
-    private void dispatch(DomainKind server, Jid to, Envelope transit, @Nullable String excludedEndpoint) {
-        switch (server) {
-            case ACCOUNTS -> routeToLocalDomain(to, transit, excludedEndpoint);
-            case COMPONENT -> components.route(to.domain(), transit, excludedEndpoint);
+    private void dispatch(DomainKind kind, Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        switch (kind) {
+            case ACCOUNTS -> routeToLocalDomain(to, envelope, excludedEndpoint);
+            case COMPONENT -> components.route(to.domain(), envelope, excludedEndpoint);
             case SERVICE -> {
                 meters.count(RouteOutcome.SERVED);
-                services.domains().handle(transit.stanza(), to, transit.source());
+                services.domains().handle(envelope.stanza(), to, envelope.source());
             }
             case ANOTHER_SERVER ->
                 bounces.bounce(
-                        transit.asSent(),
+                        envelope.asSent(),
                         Condition.REMOTE_SERVER_NOT_FOUND,
                         "this server does not reach " + to.domain());
         }
     }
 
-    private void routeToLocalDomain(Jid to, Envelope transit, @Nullable String excludedEndpoint) {
-        if (to instanceof FullJid routeToFullJid) {
-            routeToFullJid(routeToFullJid, transit, excludedEndpoint);
+    private void routeToLocalDomain(Jid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        if (to instanceof FullJid full) {
+            routeToFullJid(full, envelope, excludedEndpoint);
         } else if (to instanceof BareJid account) {
-            account(account, transit, excludedEndpoint);
+            routeToAccount(account, envelope, excludedEndpoint);
         } else {
-            domain((DomainJid) to, transit);
+            routeToServer((DomainJid) to, envelope);
         }
     }
 
-    /** RFC 6121 8.5.3. */
-    private void routeToFullJid(FullJid to, Envelope transit, @Nullable String excludedEndpoint) {
-        if (transit.stanza() instanceof Presence presence && BareJidRouting.isSubscription(presence.type())) {
-            account(to.bareJid(), transit, excludedEndpoint);
+    /** Routes a stanza addressed to a full JID (RFC 6121 8.5.3). */
+    private void routeToFullJid(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        if (envelope.stanza() instanceof Presence presence && StanzaBouncer.isSubscription(presence.type())) {
+            routeToAccount(to.bareJid(), envelope, excludedEndpoint);
             return;
         }
         Binding binding = directory.binding(to.bareJid().toString(), to.resource());
         if (binding == null || binding.session().equals(excludedEndpoint)) {
-            routeToUnboundResource(to, transit, excludedEndpoint);
-        } else if (!delivery.to(binding, RecipientMode.ADDRESS, transit)) {
+            routeToUnboundResource(to, envelope, excludedEndpoint);
+        } else if (!delivery.to(binding, RecipientMode.ADDRESS, envelope)) {
             if (delivery.isHere(binding.node())) {
-                routeToUnboundResource(to, transit, binding.session());
+                routeToUnboundResource(to, envelope, binding.session());
             } else {
-                bounces.bounce(transit.stanza(), StanzaBouncer.NODE_UNREACHABLE);
+                bounces.bounce(envelope.stanza(), StanzaBouncer.NODE_UNREACHABLE);
             }
-        } else if (transit.stanza() instanceof Message message) {
+        } else if (envelope.stanza() instanceof Message message) {
             String receiver = binding.session();
             carbons.received(
-                    to.bareJid(), message, transit, other -> other.session().equals(receiver));
+                    to.bareJid(), message, envelope, other -> other.session().equals(receiver));
         }
     }
 
@@ -293,10 +246,10 @@ public final class Router implements StanzaRouter {
      * Handles a stanza for a resource that is not bound (RFC 6121 8.5.3.2). A chat message goes to the account,
      * presence is dropped, and anything else is bounced.
      */
-    private void routeToUnboundResource(FullJid to, Envelope transit, @Nullable String excludedEndpoint) {
-        Stanza stanza = transit.stanza();
+    private void routeToUnboundResource(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
-            accounts.message(to.bareJid(), message, transit, excludedEndpoint);
+            accounts.message(to.bareJid(), message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
@@ -304,97 +257,30 @@ public final class Router implements StanzaRouter {
         }
     }
 
-    /** RFC 6121 8.5.2. */
-    private void account(BareJid to, Envelope transit, @Nullable String excludedEndpoint) {
-        Stanza stanza = transit.stanza();
+    /** Routes a stanza addressed to a bare JID (RFC 6121 8.5.2). */
+    private void routeToAccount(BareJid to, Envelope envelope, @Nullable String excludedEndpoint) {
+        Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message) {
-            accounts.message(to, message, transit, excludedEndpoint);
+            accounts.message(to, message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence presence) {
-            accounts.presence(to, presence, transit);
+            accounts.presence(to, presence, envelope);
         } else {
             meters.count(RouteOutcome.SERVED);
-            services.account((Iq) stanza, to, transit.source());
+            services.account((Iq) stanza, to, envelope.source());
         }
     }
 
-    /** RFC 6121 8.3 and 8.4: the server itself. */
-    private void domain(DomainJid to, Envelope transit) {
-        Stanza stanza = transit.stanza();
+    /** Handles a stanza addressed to the server itself (RFC 6121 8.3 and 8.4). */
+    private void routeToServer(DomainJid to, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
         if (stanza instanceof Iq iq && (to.resource() == null || !iq.isRequest())) {
             meters.count(RouteOutcome.SERVED);
-            services.server(iq, transit.source());
+            services.server(iq, envelope.source());
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
             bounces.bounce(stanza, StanzaBouncer.SERVICE_UNAVAILABLE);
         }
-    }
-
-    /**
-     * Handles the last frames of a lost node. Stanzas among them are dropped, because they were returned to that node
-     * or will be resent by its clients.
-     */
-    private void receivedFromLostNode(NodeId node, ByteBuf bytes) {
-        if (!frameInterceptor.test(node, bytes)) {
-            Frame frame = decoded(bytes);
-            if (frame != null && !components.handleControlFrame(frame)) {
-                meters.dropped(StanzaDropReason.FRAME);
-            }
-        }
-    }
-
-    private @Nullable Frame decoded(ByteBuf bytes) {
-        try {
-            return FrameCodec.decode(bytes);
-        } catch (IllegalArgumentException malformed) {
-            meters.dropped(StanzaDropReason.FRAME);
-            return null;
-        }
-    }
-
-    private void received(NodeId node, ByteBuf bytes) {
-        if (frameInterceptor.test(node, bytes)) {
-            return;
-        }
-        Frame frame = decoded(bytes);
-        if (frame == null || components.handleControlFrame(frame)) {
-            return;
-        }
-        if (frame instanceof Frame.RoutedStanza carried) {
-            carried(node, carried, null);
-        } else if (frame instanceof Frame.Tracked tracked) {
-            carried(node, tracked.routed(), components.receipt(tracked));
-        } else if (frame instanceof Frame.FlowControl flow) {
-            holds.flow(node, flow);
-        } else if (frame instanceof Frame.PresenceSeen seen) {
-            presenceTracker.seen(seen);
-        }
-    }
-
-    private void carried(NodeId node, Frame.RoutedStanza carried, RemoteSource.@Nullable Receipt receipt) {
-        Stanza stanza = carried.stanza();
-        StanzaSource source =
-                new RemoteSource(link, node, sourceOf(stanza), carried.session(), priorityOf(carried), receipt);
-        Envelope transit = new Envelope(stanza, source, carried.hops() + 1, carried.session(), carried.number());
-        if (carried.recipient() == RecipientMode.ADDRESS) {
-            dispatch(transit, null);
-        } else {
-            delivery.arrived(carried.endpoint(), carried.recipient(), transit);
-        }
-    }
-
-    private Priority priorityOf(Frame.RoutedStanza carried) {
-        Priority sender = carried.sender() == null ? priorities.ofUnknownSender(carried.stanza()) : carried.sender();
-        return sender == null ? Priority.RESERVED : sender;
-    }
-
-    /** Returns the address to pause: a session's full JID, or a component's domain for any address in it. */
-    private Jid sourceOf(Stanza stanza) {
-        Jid from = stanza.from();
-        if (from == null) {
-            throw new IllegalArgumentException("a stanza on the bus must have a sender");
-        }
-        return domains.test(from.domain()) ? from : Jid.of(from.domain());
     }
 
     /** Returns whether an audience on this node has the presence of an address. For tests and the console. */

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.route;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -28,10 +28,10 @@ final class StanzaBouncer {
             "the recipient moved while this stanza was in flight and has already received later "
                     + "ones; send it again");
 
-    private final StanzaRouter router;
+    private final Consumer<Stanza> router;
     private final RouteMeters meters;
 
-    StanzaBouncer(StanzaRouter router, RouteMeters meters) {
+    StanzaBouncer(Consumer<Stanza> router, RouteMeters meters) {
         this.router = router;
         this.meters = meters;
     }
@@ -43,7 +43,7 @@ final class StanzaBouncer {
             meters.dropped(dropReason(stanza));
         } else {
             meters.bounced(error.condition());
-            router.route(reply, null);
+            router.accept(reply);
         }
     }
 
@@ -58,7 +58,15 @@ final class StanzaBouncer {
     private static boolean mayBounce(Stanza stanza) {
         return !(stanza instanceof Presence presence)
                 || presence.type() == Presence.Type.AVAILABLE
-                || BareJidRouting.isSubscription(presence.type());
+                || isSubscription(presence.type());
+    }
+
+    /** Returns whether the type is one of the subscription types of RFC 6121 3. */
+    public static boolean isSubscription(Presence.Type type) {
+        return switch (type) {
+            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> true;
+            case AVAILABLE, UNAVAILABLE, ERROR, PROBE -> false;
+        };
     }
 
     private static StanzaDropReason dropReason(Stanza stanza) {

@@ -21,7 +21,7 @@ final class StanzaDispatcher {
 
     /** Routes a stanza again by its address, excluding an endpoint that was found to be gone. */
     interface Rerouter {
-        void reroute(Envelope transit, String endpoint);
+        void reroute(Envelope envelope, String endpoint);
     }
 
     private final Supplier<NodeId> self;
@@ -63,60 +63,60 @@ final class StanzaDispatcher {
      * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
      * stanza was not handled.
      */
-    boolean to(Binding session, RecipientMode recipient, Envelope transit) {
+    boolean to(Binding session, RecipientMode recipient, Envelope envelope) {
         boolean isHere = isHere(session.node());
         Endpoint here = isHere ? endpoints.get(session.session()) : null;
-        if (failoverBuffer.buffer(session, recipient, transit, isHere && here == null)) {
+        if (failoverBuffer.buffer(session, recipient, envelope, isHere && here == null)) {
             return true;
         }
         if (isHere && here == null) {
             here = endpoints.get(session.session()); // The session may have been registered since the first lookup.
         }
         return isHere
-                ? here != null && deliverLocally(here, recipient, transit)
-                : to(session.node(), session.session(), recipient, transit);
+                ? here != null && deliverLocally(here, recipient, envelope)
+                : to(session.node(), session.session(), recipient, envelope);
     }
 
     /**
      * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
      * or unreachable.
      */
-    boolean to(NodeId node, String endpoint, RecipientMode recipient, Envelope transit) {
+    boolean to(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
         if (isHere(node)) {
             Endpoint here = endpoints.get(endpoint);
-            return here != null && deliverLocally(here, recipient, transit);
+            return here != null && deliverLocally(here, recipient, envelope);
         }
-        return transit.hops() <= Envelope.MAX_HOPS
-                && link.send(node, recipient, recipient == RecipientMode.ADDRESS ? null : endpoint, transit);
+        return envelope.hops() <= Envelope.MAX_HOPS
+                && link.send(node, recipient, recipient == RecipientMode.ADDRESS ? null : endpoint, envelope);
     }
 
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
-    void arrived(@Nullable String endpoint, RecipientMode recipient, Envelope transit) {
+    void arrived(@Nullable String endpoint, RecipientMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
-        if (here == null || !deliverLocally(here, recipient, transit)) {
-            handleMiss(endpoint == null ? "" : endpoint, here, recipient, transit);
+        if (here == null || !deliverLocally(here, recipient, envelope)) {
+            handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
         }
     }
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
-    boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope transit) {
+    boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
         if (endpoint.loop().inEventLoop()) {
-            deliver(endpoint, recipient, transit);
+            deliver(endpoint, recipient, envelope);
             return true;
         }
-        Stanza stanza = transit.stanza();
-        Priority sender = senderOf(transit);
+        Stanza stanza = envelope.stanza();
+        Priority sender = senderOf(envelope);
         boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
         if (!endpoint.reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
             if (refusable) {
-                refuse(endpoint, transit);
+                refuse(endpoint, envelope);
             } else {
-                overrun(endpoint, transit);
+                overrun(endpoint, envelope);
             }
             return true;
         }
-        Endpoint paused = transit.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
-        Object holder = paused == null ? transit : new Object();
+        Endpoint paused = envelope.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
+        Object holder = paused == null ? envelope : new Object();
         if (paused != null) {
             paused.hold(holder);
         }
@@ -126,7 +126,7 @@ final class StanzaDispatcher {
                 if (paused != null) {
                     paused.release(holder);
                 }
-                deliver(endpoint, recipient, transit);
+                deliver(endpoint, recipient, envelope);
             });
             return true;
         } catch (RejectedExecutionException stopped) {
@@ -136,17 +136,17 @@ final class StanzaDispatcher {
     }
 
     /** Returns the priority of the sender, or null for the server's own stanzas. */
-    private @Nullable Priority senderOf(Envelope transit) {
-        return transit.source() == null ? priorities.ofUnknownSender(transit.stanza()) : transit.priority();
+    private @Nullable Priority senderOf(Envelope envelope) {
+        return envelope.source() == null ? priorities.ofUnknownSender(envelope.stanza()) : envelope.priority();
     }
 
-    private void deliver(Endpoint endpoint, RecipientMode recipient, Envelope transit) {
-        Stanza stanza = transit.stanza();
-        if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, transit.hops())) {
+    private void deliver(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, envelope.hops())) {
             overtaken(recipient, stanza);
             return;
         }
-        deliverInOrder(endpoint, recipient, transit);
+        deliverInOrder(endpoint, recipient, envelope);
     }
 
     /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
@@ -158,68 +158,68 @@ final class StanzaDispatcher {
         }
     }
 
-    private void deliverInOrder(Endpoint endpoint, RecipientMode recipient, Envelope transit) {
-        Stanza stanza = transit.stanza();
+    private void deliverInOrder(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
         Presence presence = stanza instanceof Presence given ? given : null;
-        if (transit.sequenceNumber() != 0 && !endpoint.isNew(transit.session(), transit.sequenceNumber())) {
+        if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
             meters.dropped(StanzaDropReason.TWICE);
-            skipped(endpoint, transit);
+            skipped(endpoint, envelope);
             return;
         }
         if (presence != null
                 && presence.type() == Presence.Type.AVAILABLE
-                && watch.refuses(presence, transit, endpoint)) {
-            refuse(endpoint, transit);
+                && watch.refuses(presence, envelope, endpoint)) {
+            refuse(endpoint, envelope);
             return;
         }
         boolean wasAvailable = presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && watch.isTracked(presence, transit.source(), endpoint);
+                && watch.isTracked(presence, envelope.source(), endpoint);
         if (presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && !watch.onUnavailable(presence, transit.source(), endpoint)
-                && transit.hops() > 0) {
+                && !watch.onUnavailable(presence, envelope.source(), endpoint)
+                && envelope.hops() > 0) {
             meters.dropped(StanzaDropReason.GOODBYE_TWICE);
-            skipped(endpoint, transit);
+            skipped(endpoint, envelope);
             return;
         }
         Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
-                ? endpoint.probed(presence, transit.source())
-                : endpoint.deliver(stanza, transit.source(), recipient == RecipientMode.EACH, senderOf(transit));
+                ? endpoint.probed(presence, envelope.source())
+                : endpoint.deliver(stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope));
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
             // The recipient believes the sender to be available, so it gets the departure without the sender's content.
             delivery = endpoint.deliver(
-                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()), transit.source(), true, null);
+                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()), envelope.source(), true, null);
         }
         switch (delivery) {
             case TAKEN -> {
                 meters.count(RouteOutcome.DELIVERED);
                 if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
-                    watch.onAvailable(presence, transit, endpoint);
+                    watch.onAvailable(presence, envelope, endpoint);
                 }
             }
-            case REFUSED -> refuse(endpoint, transit);
-            case FULL -> overrun(endpoint, transit);
-            case CLOSED -> handleMiss(endpoint.id(), endpoint, recipient, transit);
+            case REFUSED -> refuse(endpoint, envelope);
+            case FULL -> overrun(endpoint, envelope);
+            case CLOSED -> handleMiss(endpoint.id(), endpoint, recipient, envelope);
         }
     }
 
     /** Answers the sender if the stanza allows an answer. The recipient's stream continues. */
-    private void refuse(Endpoint endpoint, Envelope transit) {
-        skipped(endpoint, transit);
-        bounces.bounce(transit.stanza(), StanzaBouncer.SLOW);
+    private void refuse(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
+        bounces.bounce(envelope.stanza(), StanzaBouncer.SLOW);
     }
 
     /** Ends the recipient's stream, because a stanza that is not {@linkplain Endpoint#isRefusable refusable} has no room. */
-    private void overrun(Endpoint endpoint, Envelope transit) {
-        skipped(endpoint, transit);
+    private void overrun(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
         meters.dropped(StanzaDropReason.TO_SLOW);
         endpoint.overrun();
     }
 
-    private static void skipped(Endpoint endpoint, Envelope transit) {
-        StanzaSource source = transit.source();
-        if (source != null && RemoteSource.isTrackedBySender(transit)) {
+    private static void skipped(Endpoint endpoint, Envelope envelope) {
+        StanzaSource source = envelope.source();
+        if (source != null && RemoteSource.isTrackedBySender(envelope)) {
             endpoint.onLoop(() -> endpoint.skipped(source));
         }
     }
@@ -229,13 +229,13 @@ final class StanzaDispatcher {
      *
      * @param tried the local endpoint with that ID, if there was one
      */
-    private void handleMiss(String endpoint, @Nullable Endpoint tried, RecipientMode recipient, Envelope transit) {
-        if (RemoteSource.isTrackedBySender(transit)) {
+    private void handleMiss(String endpoint, @Nullable Endpoint tried, RecipientMode recipient, Envelope envelope) {
+        if (RemoteSource.isTrackedBySender(envelope)) {
             return;
         }
-        Binding moved = transit.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, transit.stanza());
-        if (moved == null || !to(moved, recipient, transit.nextHop())) {
-            endpointEnded(endpoint, recipient, transit);
+        Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());
+        if (moved == null || !to(moved, recipient, envelope.nextHop())) {
+            endpointEnded(endpoint, recipient, envelope);
         }
     }
 
@@ -257,13 +257,13 @@ final class StanzaDispatcher {
     }
 
     /** Drops, bounces or reroutes a stanza whose endpoint has ended. */
-    void endpointEnded(String endpoint, RecipientMode recipient, Envelope transit) {
+    void endpointEnded(String endpoint, RecipientMode recipient, Envelope envelope) {
         if (recipient == RecipientMode.EACH) {
             meters.dropped(StanzaDropReason.COPY);
-        } else if (transit.hops() > Envelope.MAX_HOPS) {
-            bounces.bounce(transit.stanza(), StanzaBouncer.LOST_ON_THE_WAY);
+        } else if (envelope.hops() > Envelope.MAX_HOPS) {
+            bounces.bounce(envelope.stanza(), StanzaBouncer.LOST_ON_THE_WAY);
         } else {
-            reroute.reroute(transit.nextHop(), endpoint);
+            reroute.reroute(envelope.nextHop(), endpoint);
         }
     }
 }

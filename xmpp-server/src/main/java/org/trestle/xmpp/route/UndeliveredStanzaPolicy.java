@@ -45,7 +45,7 @@ final class UndeliveredStanzaPolicy {
      * A message to the bare JID went to all resources with the highest priority, and a message to one resource was
      * copied to those with carbons enabled.
      *
-     * @param position see {@link org.trestle.xmpp.session.StanzaRouter#rerouteUnacknowledged}
+     * @param position see {@link org.trestle.xmpp.session.FailoverRouting#rerouteUnacknowledged}
      */
     boolean isDeliveredToOtherResource(Message message, boolean copy, long position, String session) {
         Jid to = message.to();

@@ -30,6 +30,7 @@ import org.trestle.xmpp.route.Router;
 import org.trestle.xmpp.route.RouterParts;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.Endpoint;
+import org.trestle.xmpp.session.EndpointContext;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.PeerPriorities;
@@ -155,43 +156,30 @@ final class ServerCore {
         PeerPriorities priorities =
                 new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isInfrastructure);
         memory = new SessionMemory(parts.limits(), endpoints, parts.registry());
-        router = new Router(new RouterParts(
-                cluster,
-                domains,
-                endpoints,
+        router = new Router(
+                new RouterParts(cluster, domains, endpoints, parts.limits(), priorities, memory, parts.registry()),
                 names::isComponent,
                 features,
-                hooks,
-                parts.limits(),
-                priorities,
-                memory,
-                parts.registry()));
+                hooks);
         replicator = new SessionReplicator(
-                cluster, endpoints, router, timers, parts.limits().management(), memory, priorities);
-        router.interceptFrames((node, frame) -> {
-            boolean isReplication = SessionReplicator.isFrame(frame);
-            if (isReplication) {
-                replicator.receive(node, frame);
-            }
-            return isReplication;
-        });
+                cluster, endpoints, router.failover(), timers, parts.limits().management(), memory, priorities);
+        router.receiveFrames(replicator::receive);
         requests = new ComponentRequests(router, timers);
         features.iqResponses(ComponentRequests.PREFIX, requests::answered);
-        SessionContext context = new SessionContext(
+        EndpointContext context = new EndpointContext(
                 router,
-                features.rules(),
-                features::nonza,
                 parts.limits(),
                 timers,
-                cluster.directory()::appliedIndex,
                 new SessionMeters(parts.registry()),
                 parts.logins(),
                 replicator,
                 priorities,
                 memory);
+        SessionContext sessionContext = new SessionContext(
+                context, router.failover(), features.rules(), features::nonza, directory::appliedIndex, replicator);
         sessions = new Sessions(
-                cluster, parts.mechanisms(), domains, endpoints, unbinds, context, features, parts.registry());
-        components = new Components(cluster, names, endpoints, unbinds, context);
+                cluster, parts.mechanisms(), domains, endpoints, unbinds, sessionContext, features, parts.registry());
+        components = new Components(cluster, names, endpoints, unbinds, context, router.componentDelivery());
         drainer = new StreamDrainer(
                 cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), replicator);
         domains.onRemoved(this::onDomainRemoved);

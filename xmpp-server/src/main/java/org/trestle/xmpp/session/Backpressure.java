@@ -19,7 +19,7 @@ final class Backpressure {
     private static final int REPLENISH_DIVISOR = 10;
 
     private final Endpoint endpoint;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final Map<Object, Long> holders = new HashMap<>(4);
     private final long maxPauseNanos;
     private long allowanceNanos;
@@ -27,7 +27,7 @@ final class Backpressure {
     private boolean paused;
     private Timers.@Nullable Timer pauseTimer;
 
-    Backpressure(Endpoint endpoint, SessionContext context) {
+    Backpressure(Endpoint endpoint, EndpointContext context) {
         this.endpoint = endpoint;
         this.context = context;
         this.maxPauseNanos = context.limits().maxPause().toNanos();

@@ -71,6 +71,10 @@ public final class ClientSession extends Endpoint {
         this.resumption = new Resumption(this, sessions.context());
     }
 
+    SessionContext shared() {
+        return sessions.shared();
+    }
+
     @Override
     public FullJid address() {
         return jid;
@@ -147,7 +151,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public boolean nonza(Element element) {
-        return isClosed() || context().nonzas().handle(this, element);
+        return isClosed() || shared().nonzas().handle(this, element);
     }
 
     /**
@@ -177,7 +181,7 @@ public final class ClientSession extends Endpoint {
             // RFC 6121 3.1.2: a subscription is between accounts, not resources.
             case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> {
                 if (to != null) {
-                    context().rules().subscription(this, sent.withTo(to.bare()).withFrom(jid.bareJid()));
+                    shared().rules().subscription(this, sent.withTo(to.bare()).withFrom(jid.bareJid()));
                 }
             }
             case PROBE, ERROR -> {
@@ -476,8 +480,8 @@ public final class ClientSession extends Endpoint {
         bound = true;
         ownPresence.restore(state, binding);
         resumption.restore(copy, state, superseded ? null : acknowledged);
-        context().router().restorePresenceSenders(this, copy.present());
-        context().rules().migrated(this);
+        shared().failover().restorePresenceSenders(this, copy.present());
+        shared().rules().migrated(this);
         if (isClosed()) {
             releaseQueue(); // The session has ended while its state was in transit.
         }
@@ -679,7 +683,7 @@ public final class ClientSession extends Endpoint {
             return;
         }
         for (UnacknowledgedQueue.Sent sent : resumption.end()) {
-            context().router().rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), id());
+            shared().failover().rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), id());
         }
     }
 

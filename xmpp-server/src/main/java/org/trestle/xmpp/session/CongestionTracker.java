@@ -21,14 +21,14 @@ final class CongestionTracker {
     private static final long PAUSE_THRESHOLD_BYTES = MAX_IN_FLIGHT_BYTES / 4;
 
     private final Endpoint endpoint;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(4);
     private boolean slow;
     private long slowSinceNanos;
     private long excess;
 
-    CongestionTracker(Endpoint endpoint, SessionContext context) {
+    CongestionTracker(Endpoint endpoint, EndpointContext context) {
         this.endpoint = endpoint;
         this.context = context;
     }

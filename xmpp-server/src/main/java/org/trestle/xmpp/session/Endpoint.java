@@ -48,7 +48,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     private final String id;
     private final Priority priority;
     private final EventLoop loop;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final long since;
     private final CongestionTracker congestion;
     private final Backpressure backpressure;
@@ -62,7 +62,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     private volatile boolean closed;
     private volatile boolean halfClosed;
 
-    protected Endpoint(String id, Priority priority, XmppStream stream, SessionContext context) {
+    protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
         this.id = id;
         this.priority = priority;
         this.loop = stream.loop();
@@ -112,7 +112,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         return stream;
     }
 
-    protected final SessionContext context() {
+    protected final EndpointContext context() {
         return context;
     }
 
@@ -396,7 +396,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         stream.reading(on && !pending.isFull());
     }
 
-    /** Returns when data was last received from the peer, on the clock of {@link SessionContext#nanos}. */
+    /** Returns when data was last received from the peer, on the clock of {@link EndpointContext#nanos}. */
     final long lastReceivedNanos() {
         return keepAlive.idleSinceNanos();
     }

@@ -30,7 +30,7 @@ final class InboundAckTracker {
     private record Request(int count, IntConsumer answer) {}
 
     private final ClientSession session;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final ReplicaWriter replicaWriter;
     private final PendingCommits pendingCommits = new PendingCommits();
     private final Deque<Request> requests = new ArrayDeque<>(0);
@@ -54,7 +54,7 @@ final class InboundAckTracker {
     /** The sequence number of the last room message that was committed before the session moved here; 0 if there is none. */
     private int committed;
 
-    InboundAckTracker(ClientSession session, SessionContext context, ReplicaWriter replicaWriter) {
+    InboundAckTracker(ClientSession session, EndpointContext context, ReplicaWriter replicaWriter) {
         this.session = session;
         this.context = context;
         this.replicaWriter = replicaWriter;

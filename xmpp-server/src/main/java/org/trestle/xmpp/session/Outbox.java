@@ -19,10 +19,10 @@ final class Outbox {
     private final Endpoint endpoint;
     private final QueueAdmission admission;
     private final CongestionTracker congestion;
-    private final SessionContext context;
+    private final EndpointContext context;
     private @Nullable CsiQueue queue;
 
-    Outbox(Endpoint endpoint, QueueAdmission admission, CongestionTracker congestion, SessionContext context) {
+    Outbox(Endpoint endpoint, QueueAdmission admission, CongestionTracker congestion, EndpointContext context) {
         this.endpoint = endpoint;
         this.admission = admission;
         this.congestion = congestion;

@@ -41,7 +41,7 @@ final class QueueAdmission {
 
     private @Nullable AnonymousShares shares;
 
-    QueueAdmission(Endpoint endpoint, EndpointMemory memory, CongestionTracker congestion, SessionContext context) {
+    QueueAdmission(Endpoint endpoint, EndpointMemory memory, CongestionTracker congestion, EndpointContext context) {
         this.endpoint = endpoint;
         this.memory = memory;
         this.congestion = congestion;

@@ -25,7 +25,7 @@ final class RebindOrderGuard {
 
     private final long expiryNanos;
 
-    /** @param now the current time of {@link SessionContext#nanos} */
+    /** @param now the current time of {@link EndpointContext#nanos} */
     RebindOrderGuard(long now) {
         expiryNanos = now + MAX_IN_FLIGHT_TIME.toNanos();
     }

@@ -102,8 +102,8 @@ final class ReplicaWriter {
         isReplicated = false;
         isPaused = false;
         session.memory().replicated(false);
-        soleCopies.forEach(each -> session.context()
-                .router()
+        soleCopies.forEach(each -> session.shared()
+                .failover()
                 .routeWhenServing(session.id(), each.sent.stanza(), each.sender, each.number));
         soleCopies.clear();
     }
@@ -168,9 +168,7 @@ final class ReplicaWriter {
     void present(boolean available, Jid origin, String of) {
         if (isReplicated && replication.hasStandby()) {
             SessionReplica.writePresence(
-                    replication.nextRecord(session),
-                    available,
-                    new SessionReplica.PresenceSender(origin.toString(), of));
+                    replication.nextRecord(session), available, new PresenceSender(origin.toString(), of));
         }
     }
 

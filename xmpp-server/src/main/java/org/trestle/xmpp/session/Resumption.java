@@ -29,7 +29,7 @@ final class Resumption implements StreamManagement {
     private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
     private final ClientSession session;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final StreamManagementLimits limits;
     private final UnacknowledgedQueue unacknowledged;
     private final ReplicaWriter replicaWriter;
@@ -47,12 +47,12 @@ final class Resumption implements StreamManagement {
     private int outages;
     private Timers.@Nullable Timer end;
 
-    Resumption(ClientSession session, SessionContext context) {
+    Resumption(ClientSession session, EndpointContext context) {
         this.session = session;
         this.context = context;
         this.limits = context.limits().management();
         this.unacknowledged = new UnacknowledgedQueue(session.memory());
-        this.replicaWriter = new ReplicaWriter(session, context.replication());
+        this.replicaWriter = new ReplicaWriter(session, session.shared().replication());
         this.inbound = new InboundAckTracker(session, context, replicaWriter);
     }
 
@@ -120,7 +120,10 @@ final class Resumption implements StreamManagement {
             return session.stream().send(stanza);
         }
         UnacknowledgedQueue.Sent sent = new UnacknowledgedQueue.Sent(
-                stanza, copy, context.timers().now(), context.position().getAsLong());
+                stanza,
+                copy,
+                context.timers().now(),
+                session.shared().position().getAsLong());
         if (waiting != null) {
             waiting.add(new EarlyStanza(sent, replicaWriter.sender(), replicaWriter.number()));
             session.memory().retain(stanza);
@@ -146,7 +149,7 @@ final class Resumption implements StreamManagement {
         UnreplicatedStanzas waiting = unreplicated == null ? new UnreplicatedStanzas(this::sendNow) : unreplicated;
         unreplicated = waiting;
         waiting.add(stanza);
-        context.replication().whenReplicated(session, waiting);
+        session.shared().replication().whenReplicated(session, waiting);
     }
 
     private void sendNow(Stanza stanza) {
@@ -303,7 +306,7 @@ final class Resumption implements StreamManagement {
         SessionReplica copy = replicaWriter.copy(inbound.delivered(), unacknowledged.acknowledged());
         copy.committed(inbound.committed());
         unacknowledged.all().forEach(copy::add);
-        copy.add(context.router().presenceSenders(session));
+        copy.add(session.shared().failover().presenceSenders(session));
         return copy;
     }
 

@@ -1,30 +1,17 @@
 package org.trestle.xmpp.session;
 
 import java.util.function.LongSupplier;
-import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.stream.LoginListener;
 
 /**
- * The dependencies that all endpoints of a node share.
+ * The dependencies that all client sessions of a node share, in addition to those of every endpoint.
  *
  * @param position the log index up to which this node has applied the directory; see
  *     {@link org.trestle.cluster.api.Directory#appliedIndex}
  */
 public record SessionContext(
-        StanzaRouter router,
+        EndpointContext endpoint,
+        FailoverRouting failover,
         PresenceRules rules,
         NonzaHandler nonzas,
-        SessionLimits limits,
-        Timers timers,
         LongSupplier position,
-        SessionMeters meters,
-        LoginListener logins,
-        SessionReplication replication,
-        PeerPriorities priorities,
-        SessionMemory memory) {
-
-    /** Monotonic time, for intervals. */
-    public long nanos() {
-        return timers.nanos();
-    }
-}
+        SessionReplication replication) {}

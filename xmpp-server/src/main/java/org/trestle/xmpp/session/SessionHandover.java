@@ -55,7 +55,7 @@ public final class SessionHandover {
 
     private final Cluster cluster;
     private final Sessions sessions;
-    private final SessionContext context;
+    private final EndpointContext context;
     private final DrainingNodes draining;
     private final Supplier<? extends EventExecutor> loops;
     private final AtomicInteger turn = new AtomicInteger();
@@ -167,7 +167,8 @@ public final class SessionHandover {
                         !isUnchanged(each.destination) || context.nanos() - each.nanos > RESTORE_TIMEOUT.toNanos());
         departures.forEach((id, departure) -> {
             if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(id)) {
-                context.replication()
+                sessions.shared()
+                        .replication()
                         .hostsSession(departure.destination.node(), id)
                         .whenComplete((restored, failed) -> {
                             if (Boolean.TRUE.equals(restored)) {

@@ -19,9 +19,9 @@ final class SessionLivenessProbe {
 
     private final Cluster cluster;
     private final Endpoints endpoints;
-    private final SessionContext context;
+    private final EndpointContext context;
 
-    SessionLivenessProbe(Cluster cluster, Endpoints endpoints, SessionContext context) {
+    SessionLivenessProbe(Cluster cluster, Endpoints endpoints, EndpointContext context) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.context = context;

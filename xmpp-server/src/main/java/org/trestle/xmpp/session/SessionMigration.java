@@ -72,7 +72,7 @@ final class SessionMigration implements Directory.Listener {
         this.sessions = sessions;
         this.cluster = cluster;
         this.endpoints = endpoints;
-        this.replication = sessions.context().replication();
+        this.replication = sessions.shared().replication();
         this.timers = sessions.context().timers();
     }
 
@@ -346,7 +346,7 @@ final class SessionMigration implements Directory.Listener {
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
-            sessions.context().router().sessionArrived(after);
+            sessions.shared().failover().sessionArrived(after);
             replication.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);

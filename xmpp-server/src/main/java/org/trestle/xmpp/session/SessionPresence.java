@@ -167,7 +167,7 @@ final class SessionPresence {
             }
         }
         if (available || wasAvailable) {
-            session.context().rules().broadcast(session, sent, !wasAvailable);
+            session.shared().rules().broadcast(session, sent, !wasAvailable);
         }
         if (available) {
             session.sendMessageOfTheDay();
@@ -240,7 +240,7 @@ final class SessionPresence {
     }
 
     private boolean isSubscriber(Jid watcher) {
-        return session.context().rules().isSubscriber(session.address().bareJid(), watcher);
+        return session.shared().rules().isSubscriber(session.address().bareJid(), watcher);
     }
 
     /**

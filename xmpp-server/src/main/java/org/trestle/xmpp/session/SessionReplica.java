@@ -29,12 +29,6 @@ public final class SessionReplica {
     private static final int STANZA_OVERHEAD_BYTES = 32;
     private static final int PRESENT_OVERHEAD_BYTES = 152;
 
-    /**
-     * A sender whose available presence the client has received. {@code session} is empty if the sender is not a client
-     * session.
-     */
-    public record PresenceSender(String jid, String session) {}
-
     /** A stanza that every node derives from the replicated log and delivers to its own sessions. */
     private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, int sharedBytes) {
         boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
@@ -108,7 +102,9 @@ public final class SessionReplica {
 
     private void present(boolean available, PresenceSender sender) {
         if (available ? present.add(sender) : present.remove(sender)) {
-            int size = PRESENT_OVERHEAD_BYTES + sender.jid.length() + sender.session.length();
+            int size = PRESENT_OVERHEAD_BYTES
+                    + sender.jid().length()
+                    + sender.session().length();
             presentBytes += available ? size : -size;
         }
     }
@@ -143,8 +139,8 @@ public final class SessionReplica {
 
     static void writePresence(ByteBuf out, boolean available, PresenceSender sender) {
         out.writeByte(available ? PRESENT : ABSENT);
-        StanzaCodec.text(out, sender.jid);
-        StanzaCodec.text(out, sender.session);
+        StanzaCodec.text(out, sender.jid());
+        StanzaCodec.text(out, sender.session());
     }
 
     /** Applies the next replication record in the buffer. */
@@ -234,8 +230,8 @@ public final class SessionReplica {
         duplicateFilter.write(out);
         StanzaCodec.number(out, present.size());
         for (PresenceSender each : present) {
-            StanzaCodec.text(out, each.jid);
-            StanzaCodec.text(out, each.session);
+            StanzaCodec.text(out, each.jid());
+            StanzaCodec.text(out, each.session());
         }
         StanzaCodec.number(out, fromLog.isEmpty() ? logIndex : fromLog.getLast().logIndex);
         StanzaCodec.number(out, fromLog.isEmpty() ? indexInEntry : fromLog.getLast().indexInEntry);
@@ -318,7 +314,7 @@ public final class SessionReplica {
     }
 
     /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
-    public void rerouteUnacknowledged(StanzaRouter router, String session) {
+    public void rerouteUnacknowledged(FailoverRouting router, String session) {
         for (UnacknowledgedQueue.Sent sent : unacknowledged()) {
             router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
         }

@@ -53,7 +53,8 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final LocalDomains domains;
     private final Endpoints endpoints;
     private final PendingUnbinds unbinds;
-    private final SessionContext context;
+    private final SessionContext shared;
+    private final EndpointContext context;
     private final StreamFeatures features;
     private final Subscription subscription;
     private final Subscription accountSubscription;
@@ -75,9 +76,10 @@ public final class Sessions implements StreamHost, AutoCloseable {
             LocalDomains domains,
             Endpoints endpoints,
             PendingUnbinds unbinds,
-            SessionContext context,
+            SessionContext shared,
             StreamFeatures features,
             MeterRegistry registry) {
+        this.context = shared.endpoint();
         this.admission = new SessionAdmission(context.limits().capacity(), registry);
         this.reservations = new TaskMonitor("reserved-addresses", registry);
         this.cluster = cluster;
@@ -85,7 +87,7 @@ public final class Sessions implements StreamHost, AutoCloseable {
         this.domains = domains;
         this.endpoints = endpoints;
         this.unbinds = unbinds;
-        this.context = context;
+        this.shared = shared;
         this.features = features;
         this.settings = new SessionSettings(cluster.tables(), context.limits());
         this.binder = new ResourceBinder(this, cluster, endpoints, settings, features::isInfrastructure);
@@ -101,7 +103,11 @@ public final class Sessions implements StreamHost, AutoCloseable {
         this.accountSubscription = cluster.tables().watch(ACCOUNTS, this::onAccountChanged);
     }
 
-    SessionContext context() {
+    SessionContext shared() {
+        return shared;
+    }
+
+    EndpointContext context() {
         return context;
     }
 

@@ -22,7 +22,7 @@ public interface StanzaSource {
 
     /**
      * Records that this source's stanza, and all earlier ones, were written to a component's socket or deliberately
-     * dropped. {@link StanzaRouter#sendReceipts} sends the receipt to the sender's node.
+     * dropped. The router later sends a receipt to the sender's node.
      */
     default void written() {}
 }

@@ -66,10 +66,10 @@ final class FrameTest {
         Payload body = Payload.of("<body  a='1'>x &amp;\n</body>".getBytes(StandardCharsets.UTF_8));
         for (Message.Type type : Message.Type.values()) {
             Message message = new Message(type, TO, FROM, null, "de", body);
-            Frame.RoutedStanza carried = trip(RecipientMode.ADDRESS, 2, null, message);
-            assertEquals(message, carried.stanza());
-            assertArrayEquals(body.bytes(), carried.stanza().payload());
-            assertEquals(2, carried.hops());
+            Frame.RoutedStanza routed = trip(RecipientMode.ADDRESS, 2, null, message);
+            assertEquals(message, routed.stanza());
+            assertArrayEquals(body.bytes(), routed.stanza().payload());
+            assertEquals(2, routed.hops());
         }
         for (Presence.Type type : Presence.Type.values()) {
             Presence presence = new Presence(type, TO, FROM, "7", null, Payload.EMPTY);
@@ -107,7 +107,7 @@ final class FrameTest {
         Message message = new Message(Message.Type.CHAT, FROM, TO, "1", null, Payload.EMPTY);
         Frame.Tracked tracked = new Frame.Tracked(
                 -7L << 32 | 5, 300, new Frame.RoutedStanza(RecipientMode.ONLY, 1, "c1", "", 0, message));
-        Frame.Written written = new Frame.Written(Map.of(-7L << 32 | 5, 300, 9L, Integer.MIN_VALUE));
+        Frame.Receipts written = new Frame.Receipts(Map.of(-7L << 32 | 5, 300, 9L, Integer.MIN_VALUE));
         Map.of(
                         tracked,
                         FrameCodec.encode(ByteBufAllocator.DEFAULT, tracked),

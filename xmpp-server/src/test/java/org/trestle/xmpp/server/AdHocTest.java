@@ -31,8 +31,12 @@ import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.LocalDomains;
 import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
@@ -65,7 +69,17 @@ final class AdHocTest {
                 List.of(new AdHocFeature()),
                 site,
                 new RouteHooks(),
-                (stanza, source) -> answers.add((Iq) stanza),
+                new StanzaRouter() {
+                    @Override
+                    public void route(Stanza stanza, @Nullable StanzaSource source) {
+                        answers.add((Iq) stanza);
+                    }
+
+                    @Override
+                    public boolean routeWhenServing(Message message) {
+                        throw new AssertionError("ad-hoc commands store no messages");
+                    }
+                },
                 List::of,
                 new FeatureContext.Product("Trestle", "test"));
         host.command(new Paint());

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.route.FrameType;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -206,7 +206,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         carol.expectMessage("1");
         cluster.settle();
         cluster.node(0).barriersBlocked = true;
-        cluster.node(0).dropsFrames = frame -> !SessionReplicator.isFrame(frame);
+        cluster.node(0).dropsFrames = frame -> !FrameType.isReplication(frame);
         alice.chat(carol.jid, "2");
         carol.expectNothing();
         loseNode(0);
@@ -398,7 +398,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
      */
     @Test
     void aNodeThatIsNotServingEndsNoSessions() throws Exception {
-        cluster.node(0).dropsFrames = SessionReplicator::isFrame;
+        cluster.node(0).dropsFrames = FrameType::isReplication;
         enabled(alice);
         cluster.node(1).serving = false;
         loseNode(0);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.replication.SessionReplicator;
+import org.trestle.xmpp.route.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A node and its standby cannot reach each other, so one of them is about to be declared lost. */
@@ -31,7 +31,7 @@ final class SilentStandbyTest {
         cluster.settle();
         node.standbyAcksBlocked = true;
         cluster.node(1).silence = Duration.ofSeconds(1);
-        node.dropsFrames = SessionReplicator::isFrame;
+        node.dropsFrames = FrameType::isReplication;
     }
 
     @AfterEach
@@ -105,7 +105,7 @@ final class SilentStandbyTest {
         node.dropsFrames = frame -> false;
         bridge.chat(alice.jid, "1");
         cluster.settle();
-        node.dropsFrames = SessionReplicator::isFrame;
+        node.dropsFrames = FrameType::isReplication;
         bridge.chat(alice.jid, "2");
         assertEquals(0, aSecond());
 

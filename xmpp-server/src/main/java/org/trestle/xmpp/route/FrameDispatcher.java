@@ -1,0 +1,119 @@
+package org.trestle.xmpp.route;
+
+import io.netty.buffer.ByteBuf;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Dispatches every frame that arrives on the node bus by its {@link FrameType}. It runs on the event loop that has read the
+ * frame.
+ */
+final class FrameDispatcher {
+    private final RouterParts parts;
+    private final BusLink link;
+    private final Consumer<Envelope> router;
+    private final StanzaDispatcher delivery;
+    private final ComponentRouter components;
+    private final PresenceTracker presenceTracker;
+    private final RemoteBackpressure backpressure;
+    private final BiConsumer<NodeId, ByteBuf> replication;
+    private final RouteMeters meters;
+
+    FrameDispatcher(
+            RouterParts parts,
+            BusLink link,
+            Consumer<Envelope> router,
+            StanzaDispatcher delivery,
+            ComponentRouter components,
+            PresenceTracker presenceTracker,
+            RemoteBackpressure backpressure,
+            BiConsumer<NodeId, ByteBuf> replication,
+            RouteMeters meters) {
+        this.parts = parts;
+        this.link = link;
+        this.router = router;
+        this.delivery = delivery;
+        this.components = components;
+        this.presenceTracker = presenceTracker;
+        this.backpressure = backpressure;
+        this.replication = replication;
+        this.meters = meters;
+    }
+
+    /** Starts receiving frames. */
+    void start(NodeBus bus) {
+        bus.receiveLate((node, bytes) -> dispatch(node, bytes, true));
+        bus.receive((node, bytes) -> dispatch(node, bytes, false));
+    }
+
+    /**
+     * Passes a frame to its handler.
+     *
+     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped, because the bus has
+     *     returned them to that node or its clients will resend them. Its replication records and receipts remain valid.
+     */
+    private void dispatch(NodeId node, ByteBuf bytes, boolean senderLost) {
+        if (FrameType.isReplication(bytes)) {
+            replication.accept(node, bytes.skipBytes(1));
+            return;
+        }
+        Frame frame;
+        try {
+            frame = FrameCodec.decode(bytes);
+        } catch (IllegalArgumentException malformed) {
+            meters.dropped(StanzaDropReason.FRAME);
+            return;
+        }
+        if (frame instanceof Frame.Receipts receipts) {
+            components.onReceipts(receipts);
+        } else if (frame instanceof Frame.ConnectionClosed closed) {
+            components.onRemoteConnectionClosed(closed.connection());
+        } else if (frame instanceof Frame.ComponentDisconnected disconnected) {
+            components.onRemoteDisconnect(disconnected.domain());
+        } else if (senderLost) {
+            meters.dropped(StanzaDropReason.FRAME);
+        } else if (frame instanceof Frame.RoutedStanza routed) {
+            receiveStanza(node, routed, null);
+        } else if (frame instanceof Frame.Tracked tracked) {
+            receiveStanza(node, tracked.routed(), components.receipt(tracked));
+        } else if (frame instanceof Frame.FlowControl flow) {
+            backpressure.flow(node, flow);
+        } else if (frame instanceof Frame.PresenceSeen seen) {
+            presenceTracker.seen(seen);
+        }
+    }
+
+    private void receiveStanza(NodeId node, Frame.RoutedStanza routed, RemoteSource.@Nullable Receipt receipt) {
+        Stanza stanza = routed.stanza();
+        StanzaSource source =
+                new RemoteSource(link, node, sourceOf(stanza), routed.session(), priorityOf(routed), receipt);
+        Envelope envelope = new Envelope(stanza, source, routed.hops() + 1, routed.session(), routed.number());
+        if (routed.recipient() == RecipientMode.ADDRESS) {
+            router.accept(envelope);
+        } else {
+            delivery.arrived(routed.endpoint(), routed.recipient(), envelope);
+        }
+    }
+
+    private Priority priorityOf(Frame.RoutedStanza routed) {
+        Priority sender =
+                routed.sender() == null ? parts.priorities().ofUnknownSender(routed.stanza()) : routed.sender();
+        return sender == null ? Priority.RESERVED : sender;
+    }
+
+    /** Returns the address to pause: a session's full JID, or a component's domain for any address in it. */
+    private Jid sourceOf(Stanza stanza) {
+        Jid from = stanza.from();
+        if (from == null) {
+            throw new IllegalArgumentException("a stanza on the bus must have a sender");
+        }
+        return parts.domains().test(from.domain()) ? from : Jid.of(from.domain());
+    }
+}

@@ -1,0 +1,37 @@
+package org.trestle.xmpp.session;
+
+import java.time.Instant;
+import java.util.Set;
+import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** The routing operations for sessions that end, fail over or move between nodes. The route package implements it. */
+public interface FailoverRouting {
+    /**
+     * Keeps a stanza for one session until this node is serving again. The session may already have received it, and
+     * detects that by {@code sender} and {@code number}.
+     */
+    void routeWhenServing(String session, Stanza stanza, String sender, int number);
+
+    /** Reports that a migrating session is now registered on this node. */
+    void sessionArrived(Binding here);
+
+    /** Returns the senders whose available presence the session has received. */
+    Set<PresenceSender> presenceSenders(ClientSession session);
+
+    /**
+     * Restores the presence tracking of a migrated session. Some of the senders may have gone offline in the meantime.
+     */
+    void restorePresenceSenders(ClientSession session, Set<PresenceSender> known);
+
+    /**
+     * Reroutes a stanza that an ended session did not acknowledge, as if the session had ended before the stanza was
+     * sent.
+     *
+     * @param copy whether other recipients also got the stanza
+     * @param at when it was sent to the session
+     * @param position the directory's log index at that time; sessions bound later cannot have received it
+     * @param session the ID of the ended session
+     */
+    void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session);
+}
