@@ -38,7 +38,7 @@ import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAccounts;
 import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.v1.ApiV1Route;
-import org.trestle.xmpp.session.DrainingNodes;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
 final class NodeAdministration {

@@ -36,8 +36,8 @@ import org.trestle.node.xmpp.XmppController;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.policy.IpNetwork;
+import org.trestle.xmpp.policy.ReservedAddresses;
 import org.trestle.xmpp.server.XmppServer;
-import org.trestle.xmpp.session.ReservedAddresses;
 
 /** Builds a node's services, XMPP and the TURN relay, and their certificates. */
 final class NodeServices {

@@ -28,7 +28,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.session.DrainingNodes;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /** The {@code xmpp cluster} commands, which form, join, leave and inspect the cluster. */
 public final class ClusterCommands implements Capability {

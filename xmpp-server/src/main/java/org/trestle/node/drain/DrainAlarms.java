@@ -4,7 +4,7 @@ import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
-import org.trestle.xmpp.session.DrainingNodes;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Raises an alarm for each draining node. A drain is intentional, but easily forgotten. */
 public final class DrainAlarms implements AlarmTracker.Source {

@@ -10,8 +10,8 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ClusterQuery.Replies;
+import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.server.RedirectTargets;
-import org.trestle.xmpp.session.DrainingNodes;
 
 /**
  * Tracks the addresses of the other nodes that accept clients and call bridges, as targets for a drain. Thread-safe.

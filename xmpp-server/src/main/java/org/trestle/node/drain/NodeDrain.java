@@ -24,7 +24,7 @@ import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.XmppControl;
-import org.trestle.xmpp.session.DrainingNodes;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /**
  * Drains this node before it is stopped: transfers leadership, moves clients and call bridges to other nodes, and redirects new

@@ -29,7 +29,7 @@ import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.store.RoomServices;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /**
  * The {@code xmpp jitsi} commands, which create the domains, MUC services and accounts that Jitsi Meet needs, for the

@@ -7,8 +7,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.session.LocalDomains;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.Setting;
 
 /**
  * The cluster-wide settings other than call bridges and users: the domains and each {@link Setting}. Reads are local;

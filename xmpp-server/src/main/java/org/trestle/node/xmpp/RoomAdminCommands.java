@@ -22,7 +22,7 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Summary;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /** {@code xmpp room …}: lists, inspects and destroys single rooms, and sets their limits. */
 public final class RoomAdminCommands {

@@ -17,7 +17,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.contact.ContactFeature;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /**
  * The {@code xmpp registration} and {@code xmpp contact} commands: in-band registration (XEP-0077) and the server's

@@ -23,8 +23,8 @@ import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.session.ConflictPolicy;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.ConflictPolicy;
+import org.trestle.xmpp.policy.Setting;
 
 /** The {@code xmpp} commands that control this node's XMPP server and its cluster-wide settings. */
 public final class XmppCommands {

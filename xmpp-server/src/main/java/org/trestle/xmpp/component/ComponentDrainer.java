@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Endpoints;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.stream.StreamRedirector;
 
 /**

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Directory;
-import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.policy.LocalDomains;
 
 /** Maps domains to call bridges: {@code cb1} connects as {@code cb1.<a local domain>}. Thread-safe. */
 public record ComponentNames(CallBridges callBridges, LocalDomains domains) {

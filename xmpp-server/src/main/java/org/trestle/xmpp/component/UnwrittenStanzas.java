@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.session.EndpointMemory;
-import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.endpoint.EndpointMemory;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**

@@ -3,9 +3,9 @@ package org.trestle.xmpp.feature;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** The domains that features serve. Read-only after installation. */

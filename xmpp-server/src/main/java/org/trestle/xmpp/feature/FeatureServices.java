@@ -6,10 +6,10 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.ComponentNames;
-import org.trestle.xmpp.session.Endpoints;
-import org.trestle.xmpp.session.LocalDomains;
-import org.trestle.xmpp.session.PeerPriorities;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.SessionLimits;
 
 /**
  * The parts of this node that features depend on.

@@ -2,12 +2,12 @@ package org.trestle.xmpp.feature;
 
 import java.util.List;
 import java.util.function.Consumer;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
-import org.trestle.xmpp.session.StanzaRouter;
 import org.trestle.xmpp.stanza.Presence;
 
 /**

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 
 /** Handles subscriptions and probes that components and other servers send to accounts (RFC 6121 3, 4.3.2). */

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Message;
 
 /** Handles normal and chat messages for an account that has no resource to receive them (RFC 6121 8.5.2.2.1). */

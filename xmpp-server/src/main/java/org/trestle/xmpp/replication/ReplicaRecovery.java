@@ -15,8 +15,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Endpoints;
 
 /** Asks the nodes of sessions whose replicas were evicted to replicate them again once there is room. Thread-safe. */
 final class ReplicaRecovery {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.MemoryLimits;
-import org.trestle.xmpp.session.PeerPriorities;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.session.SessionReplica;
 
 /**

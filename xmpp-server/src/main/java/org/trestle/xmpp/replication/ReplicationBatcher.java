@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
-import org.trestle.xmpp.route.FrameType;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.StanzaCodec;

@@ -23,15 +23,15 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.session.FailoverRouting;
-import org.trestle.xmpp.session.PeerPriorities;
-import org.trestle.xmpp.session.SessionMemory;
 import org.trestle.xmpp.session.SessionReplica;
 import org.trestle.xmpp.session.SessionReplication;
-import org.trestle.xmpp.session.StreamManagementLimits;
 
 /**
  * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state

@@ -2,7 +2,7 @@ package org.trestle.xmpp.route;
 
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Directory;
-import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.policy.LocalDomains;
 
 /**
  * Determines what serves a domain, which is the first routing decision for each stanza. Thread-safe.

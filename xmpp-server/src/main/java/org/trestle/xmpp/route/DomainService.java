@@ -1,8 +1,8 @@
 package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /** A feature that serves domains of its own, such as multi-user chat. */

@@ -7,8 +7,22 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RemoteSource;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.delivery.PresenceTracker;
+import org.trestle.xmpp.route.delivery.RemoteBackpressure;
+import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**

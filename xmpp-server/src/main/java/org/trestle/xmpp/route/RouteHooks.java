@@ -1,8 +1,9 @@
 package org.trestle.xmpp.route;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.StanzaSource;
+import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;

@@ -1,7 +1,7 @@
 /**
- * Stanza routing: the rules of RFC 6121 section 8 applied to the session directory, the frames on the node bus,
- * bounces, and unavailable presence for ended sessions. Decisions depend on addresses, not on payloads. This package
- * imports session, the packages below it, and cluster.api.
+ * Stanza routing: the rules of RFC 6121 section 8, applied to the session directory, and the hooks through which
+ * features take part. Decisions depend on addresses, not on payloads. A stanza passes from this package through
+ * route.component or route.delivery to a local endpoint, or on to route.bus.
  */
 @NullMarked
 package org.trestle.xmpp.route;

@@ -4,9 +4,9 @@ import java.time.Instant;
 import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Endpoint;
 
 /**
  * Describes a client session or a call bridge connection on this node.

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.feature.ExternalServices;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;

@@ -5,6 +5,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.PendingCommits;
 
 /**
  * Tracks a session's inbound stanzas and decides which handled count the client may be told (XEP-0198 4).

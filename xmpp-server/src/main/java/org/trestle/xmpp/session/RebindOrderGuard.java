@@ -3,6 +3,7 @@ package org.trestle.xmpp.session;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;

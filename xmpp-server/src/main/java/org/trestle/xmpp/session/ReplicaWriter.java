@@ -3,7 +3,12 @@ package org.trestle.xmpp.session;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.DuplicateFilter;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointMemory;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.MemoryLimits;
 
 /**
  * Encodes the changes of one resumable session as replication records for the standby. It also owns the session's

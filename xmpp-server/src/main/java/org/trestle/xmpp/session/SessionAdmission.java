@@ -15,6 +15,7 @@ import org.trestle.auth.attempts.AddressKey;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /** Limits the sessions of a node, and lets resumptions go ahead of new bindings. Thread-safe. */

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.session;
 
 import java.util.function.LongSupplier;
+import org.trestle.xmpp.endpoint.EndpointContext;
 
 /**
  * The dependencies that all client sessions of a node share, in addition to those of every endpoint.

@@ -23,7 +23,9 @@ import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**

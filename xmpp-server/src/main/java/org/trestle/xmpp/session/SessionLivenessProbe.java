@@ -6,6 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.Endpoints;
 
 /** Checks whether the client of a session on any node still responds. Thread-safe. */
 final class SessionLivenessProbe {

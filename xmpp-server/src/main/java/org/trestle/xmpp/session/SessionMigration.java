@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;

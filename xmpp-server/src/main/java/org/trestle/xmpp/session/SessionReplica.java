@@ -10,6 +10,8 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.trestle.xmpp.endpoint.DuplicateFilter;
+import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaCodec;
 

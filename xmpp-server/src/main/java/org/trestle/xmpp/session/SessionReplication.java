@@ -3,6 +3,7 @@ package org.trestle.xmpp.session;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.endpoint.NodeReplication;
 
 /**
  * Replicates this node's sessions to its standby, so that they survive this node, and fetches the replicas of sessions

@@ -2,6 +2,9 @@ package org.trestle.xmpp.session;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.policy.ConflictPolicy;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.policy.Setting;
 
 /**
  * The effective cluster-wide session settings: the operator's value if there is one, or else the default. Thread-safe.

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.EndpointMemory;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**

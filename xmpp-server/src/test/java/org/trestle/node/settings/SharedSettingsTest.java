@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.xmpp.session.ConflictPolicy;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.ConflictPolicy;
+import org.trestle.xmpp.policy.Setting;
 
 final class SharedSettingsTest {
     private final LocalTables tables = new LocalTables();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /** Nobody obtains the rights of a name through a stale login, leftover rows or in-band registration. */
 final class AccountNamesTest extends RealServers {

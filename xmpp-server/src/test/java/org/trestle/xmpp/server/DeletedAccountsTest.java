@@ -31,7 +31,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.backup.TestBackup;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;

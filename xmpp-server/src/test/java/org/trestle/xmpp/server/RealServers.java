@@ -21,7 +21,7 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
 import org.trestle.net.admission.HandshakeGate;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;

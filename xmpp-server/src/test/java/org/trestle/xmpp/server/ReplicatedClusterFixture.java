@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Three nodes, each the standby of the previous one. Alice is connected to the first, and Bob to the second. */

@@ -23,7 +23,7 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;

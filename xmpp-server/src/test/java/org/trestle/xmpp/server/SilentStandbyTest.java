@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.route.FrameType;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** A node and its standby cannot reach each other, so one of them is about to be declared lost. */

@@ -28,7 +28,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Transports;
 import org.trestle.xmpp.component.Components;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;

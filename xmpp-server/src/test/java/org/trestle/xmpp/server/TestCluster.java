@@ -61,7 +61,7 @@ import org.trestle.cluster.state.StateTables;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
-import org.trestle.xmpp.session.SessionLimits;
+import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 
 /** Several servers in one process, with the real router, sessions and components on an in-memory log and bus. */

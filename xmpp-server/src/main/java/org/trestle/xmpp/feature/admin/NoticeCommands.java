@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /** The commands for announcements, the message of the day and the welcome message (XEP-0133 4.23 to 4.28). */
 final class NoticeCommands {

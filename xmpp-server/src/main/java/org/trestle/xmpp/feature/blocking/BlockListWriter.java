@@ -12,8 +12,8 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 

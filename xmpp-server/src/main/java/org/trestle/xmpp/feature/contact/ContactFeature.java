@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 
 /**
  * Implements XEP-0157. It adds the contact addresses that the operator has set, if any, to the server's service

@@ -13,12 +13,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 

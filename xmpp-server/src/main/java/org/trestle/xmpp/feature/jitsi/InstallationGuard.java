@@ -2,13 +2,13 @@ package org.trestle.xmpp.feature.jitsi;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 

@@ -2,15 +2,15 @@ package org.trestle.xmpp.feature.jitsi;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.StanzaRouter;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;

@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Role;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.CommitErrors;
+import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;

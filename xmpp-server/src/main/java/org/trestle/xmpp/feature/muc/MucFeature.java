@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -34,8 +36,6 @@ import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.DomainService;
-import org.trestle.xmpp.session.StanzaRouter;
-import org.trestle.xmpp.session.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**

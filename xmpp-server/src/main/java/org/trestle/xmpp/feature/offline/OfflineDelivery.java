@@ -17,14 +17,14 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.Endpoints;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 

@@ -23,9 +23,9 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.StanzaSource;
 
 /**
  * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID, so a message that

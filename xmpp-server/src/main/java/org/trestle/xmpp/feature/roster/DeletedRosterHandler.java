@@ -10,7 +10,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Presence;
 
 /**

@@ -12,8 +12,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.CommitErrors;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 

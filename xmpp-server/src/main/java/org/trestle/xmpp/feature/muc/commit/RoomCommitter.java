@@ -11,13 +11,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.CommitErrors;
-import org.trestle.xmpp.session.Endpoint;
-import org.trestle.xmpp.session.StanzaRouter;
+import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 

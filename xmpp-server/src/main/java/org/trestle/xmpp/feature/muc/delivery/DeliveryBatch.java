@@ -3,10 +3,10 @@ package org.trestle.xmpp.feature.muc.delivery;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.Endpoint;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 

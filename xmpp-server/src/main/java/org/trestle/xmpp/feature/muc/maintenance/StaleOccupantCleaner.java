@@ -14,6 +14,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
@@ -27,7 +28,6 @@ import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Endpoints;
 
 /**
  * Removes occupants whose sessions ended without leaving the room. The node that had the session removes them. If that

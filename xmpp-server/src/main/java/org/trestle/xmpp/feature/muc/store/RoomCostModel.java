@@ -12,7 +12,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.PeerPriorities;
+import org.trestle.xmpp.policy.PeerPriorities;
 
 /**
  * Decides who is charged for a row of a room, and how much. A charge estimates the heap that the row occupies on each

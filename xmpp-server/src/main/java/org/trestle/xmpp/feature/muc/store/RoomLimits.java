@@ -9,7 +9,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Setting;
+import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**

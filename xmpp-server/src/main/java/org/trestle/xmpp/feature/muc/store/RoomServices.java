@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.session.LocalDomains;
+import org.trestle.xmpp.policy.LocalDomains;
 
 /**
  * The domains that host rooms: the {@code conference} subdomain of each local domain, unless an operator has removed

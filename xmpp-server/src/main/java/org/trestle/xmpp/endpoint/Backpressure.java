@@ -1,0 +1,124 @@
+package org.trestle.xmpp.endpoint;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.policy.SessionLimits;
+
+/**
+ * Pauses reading from one endpoint on behalf of slow recipients.
+ *
+ * <p>Reading is paused while at least one recipient requests it, but for no longer than {@link SessionLimits#maxPause},
+ * because the endpoint may have many recipients of which only one is slow. This allowance is replenished at a tenth of
+ * the rate at which it is spent, so any number of slow recipients can pause a sender for at most about a tenth of the
+ * time. Confined to the event loop of the endpoint.
+ */
+final class Backpressure {
+    /** The allowance is replenished this many times more slowly than it is spent. */
+    private static final int REPLENISH_DIVISOR = 10;
+
+    private final Endpoint endpoint;
+    private final EndpointContext context;
+    private final Map<Object, Long> holders = new HashMap<>(4);
+    private final long maxPauseNanos;
+    private long allowanceNanos;
+    private long updatedAtNanos;
+    private boolean paused;
+    private Timers.@Nullable Timer pauseTimer;
+
+    Backpressure(Endpoint endpoint, EndpointContext context) {
+        this.endpoint = endpoint;
+        this.context = context;
+        this.maxPauseNanos = context.limits().maxPause().toNanos();
+        this.allowanceNanos = maxPauseNanos;
+        this.updatedAtNanos = context.nanos();
+    }
+
+    /** Returns whether reading is paused. */
+    boolean isPaused() {
+        return paused;
+    }
+
+    void hold(Object holder) {
+        if (holders.put(holder, context.nanos()) == null && !paused) {
+            pause();
+        }
+    }
+
+    void release(Object holder) {
+        if (holders.remove(holder) != null && holders.isEmpty()) {
+            resume();
+        }
+    }
+
+    /**
+     * Removes pause requests made before {@code nanos}, because another node's request to resume reading can be lost.
+     */
+    void expireHoldsBefore(long nanos) {
+        if (!holders.isEmpty() && holders.values().removeIf(since -> since - nanos < 0) && holders.isEmpty()) {
+            resume();
+        }
+    }
+
+    /** Discards all pause requests when the endpoint's stream has closed. */
+    void clear() {
+        holders.clear();
+        paused = false;
+        cancel();
+    }
+
+    private void pause() {
+        updateAllowance();
+        // A shorter pause is not worth changing the socket's interest set twice.
+        if (allowanceNanos < maxPauseNanos / REPLENISH_DIVISOR) {
+            context.meters().notHeld();
+            return;
+        }
+        paused = true;
+        context.meters().held();
+        pauseTimer = context.timers().after(Duration.ofNanos(allowanceNanos), () -> endpoint.onLoop(this::expired));
+        endpoint.setReading(false);
+    }
+
+    /**
+     * Ends the pause if the allowance is used up. A timer that fires despite its cancellation finds time left and does
+     * nothing.
+     */
+    private void expired() {
+        if (paused) {
+            updateAllowance();
+            if (allowanceNanos <= 0) {
+                context.meters().holdExpired();
+                resume();
+            }
+        }
+    }
+
+    private void resume() {
+        if (paused) {
+            updateAllowance();
+            paused = false;
+            cancel();
+            endpoint.setReading(true);
+        }
+    }
+
+    private void updateAllowance() {
+        long now = context.nanos();
+        long elapsed = now - updatedAtNanos;
+        updatedAtNanos = now;
+        allowanceNanos = paused
+                ? allowanceNanos - elapsed
+                : Math.min(maxPauseNanos, allowanceNanos + elapsed / REPLENISH_DIVISOR);
+    }
+
+    private void cancel() {
+        Timers.Timer timer = pauseTimer;
+        pauseTimer = null;
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+}

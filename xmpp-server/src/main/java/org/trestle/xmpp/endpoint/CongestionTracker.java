@@ -1,0 +1,141 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.StreamError;
+
+/**
+ * Tracks how far one endpoint is behind: the bytes in flight to its event loop, since when its peer has not been
+ * reading, how much was written since then, and which senders are paused as a result. Confined to the event loop of the
+ * endpoint, except for the methods marked as thread-safe.
+ */
+final class CongestionTracker {
+    /** The limit of bytes in flight to the event loop. Stanzas beyond it are bounced. */
+    private static final long MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
+
+    /** Senders are paused above this many bytes in flight, and resumed below half of it. */
+    private static final long PAUSE_THRESHOLD_BYTES = MAX_IN_FLIGHT_BYTES / 4;
+
+    private final Endpoint endpoint;
+    private final EndpointContext context;
+    private final AtomicLong inFlightBytes = new AtomicLong();
+    private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(4);
+    private boolean slow;
+    private long slowSinceNanos;
+    private long excess;
+
+    CongestionTracker(Endpoint endpoint, EndpointContext context) {
+        this.endpoint = endpoint;
+        this.context = context;
+    }
+
+    /** Returns false when there is no room for the stanza on its way to the loop. Thread-safe. */
+    boolean reserve(Stanza stanza, Priority sender) {
+        int size = stanza.footprint();
+        if (context.memory().tryAcquireRouting(size, sender, inFlightBytes.getAndAdd(size), MAX_IN_FLIGHT_BYTES)) {
+            return true;
+        }
+        inFlightBytes.addAndGet(-size);
+        context.meters().full();
+        return false;
+    }
+
+    /** Returns whether stanzas pile up for the loop while the routing budget is filling. Thread-safe. */
+    boolean isBacklogged() {
+        return inFlightBytes.get() > MemoryLimits.SMALL_BACKLOG_BYTES
+                && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
+    }
+
+    /** Returns the bytes that were offered since the peer became slow. */
+    long excess() {
+        return excess;
+    }
+
+    /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
+    void unreserve(Stanza stanza) {
+        int size = stanza.footprint();
+        inFlightBytes.addAndGet(-size);
+        context.memory().routing().release(size);
+    }
+
+    /** Returns whether the peer has stopped keeping up with its output. */
+    boolean isSlow() {
+        return slow;
+    }
+
+    /**
+     * Returns whether a stanza may be written. While the peer is slow, the stanza counts toward
+     * {@link SessionLimits#maxExcessBytes}.
+     */
+    boolean admits(Stanza stanza) {
+        if (!slow) {
+            return true;
+        }
+        excess += stanza.footprint();
+        boolean fits = excess <= context.limits().maxExcessBytes();
+        if (!fits) {
+            context.meters().full();
+        }
+        return fits;
+    }
+
+    /** Called after each write. If the endpoint is congested, the source of the stanza is paused, at most once. */
+    void written(@Nullable StanzaSource source) {
+        if (!slow && !endpoint.isKeepingUp()) {
+            slow = true;
+            slowSinceNanos = context.nanos();
+            context.meters().slow();
+        }
+        if (slow || inFlightBytes.get() > PAUSE_THRESHOLD_BYTES) {
+            if (source != null && pausedSources.add(source)) {
+                source.hold(endpoint);
+            }
+        } else {
+            resumeIfCleared();
+        }
+    }
+
+    /** Resumes the paused senders if the congestion has cleared. */
+    void resumeIfCleared() {
+        if (!slow && !pausedSources.isEmpty() && inFlightBytes.get() < PAUSE_THRESHOLD_BYTES / 2) {
+            resumeSources();
+        }
+    }
+
+    /** Resumes all paused senders, because the peer is reading again or has disconnected. */
+    void end() {
+        slow = false;
+        excess = 0;
+        resumeSources();
+    }
+
+    void resumeSources() {
+        for (StanzaSource source : pausedSources) {
+            source.release(endpoint);
+        }
+        pausedSources.clear();
+    }
+
+    /**
+     * Returns the stream error to close with if the peer has been slow for longer than
+     * {@link SessionLimits#slowReaderTimeout}, or else null.
+     */
+    @Nullable
+    StreamError slowReaderError(long now) {
+        if (!slow
+                || now - slowSinceNanos <= context.limits().slowReaderTimeout().toNanos()) {
+            return null;
+        }
+        context.meters().slowClosed();
+        return StreamError.of(
+                StreamError.Condition.RESOURCE_CONSTRAINT,
+                "nothing was read from this stream for "
+                        + context.limits().slowReaderTimeout().toSeconds() + " s");
+    }
+}

@@ -1,0 +1,109 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.buffer.ByteBuf;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/**
+ * Detects duplicate stanzas for one recipient by their senders' sequence numbers. After a node fails, its in-flight
+ * stanzas are resent by senders that cannot know whether they had arrived. Sequence numbers wrap around, so they are
+ * compared by subtraction.
+ */
+public final class DuplicateFilter {
+    /** The number of senders that are tracked. The least recently used one is evicted. */
+    private static final int MAX_SENDERS = 1_000;
+    /** How many sequence numbers below the highest one are tracked individually. */
+    private static final int WINDOW = Long.SIZE;
+
+    /** The heap of one sender: its name, its window and the map's entry. */
+    private static final int SENDER_BYTES = 144;
+
+    private static final class Window {
+        int last;
+        /** A bitmap of received numbers. Bit 0 stands for {@code last - 1}. */
+        long receivedBits;
+    }
+
+    private final Map<String, Window> bySender = new LinkedHashMap<>(4, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Window> eldest) {
+            return size() > MAX_SENDERS;
+        }
+    };
+
+    private final boolean olderIsNew;
+
+    /** Creates a filter that treats numbers below the window as duplicates. */
+    public DuplicateFilter() {
+        this(false);
+    }
+
+    /** @param olderIsNew whether numbers below the window are treated as new rather than as duplicates */
+    public DuplicateFilter(boolean olderIsNew) {
+        this.olderIsNew = olderIsNew;
+    }
+
+    /** Records a sequence number and returns whether it was seen for the first time. */
+    public boolean isNew(String sender, int number) {
+        Window window = bySender.get(sender);
+        if (window == null) {
+            window = new Window();
+            window.last = number;
+            bySender.put(sender, window);
+            return true;
+        }
+        int ahead = number - window.last;
+        if (ahead > 0) {
+            window.receivedBits =
+                    ahead > WINDOW ? 0 : (ahead == WINDOW ? 0 : window.receivedBits << ahead) | (1L << (ahead - 1));
+            window.last = number;
+            return true;
+        }
+        if (ahead == 0) {
+            return false;
+        }
+        if (-ahead > WINDOW) {
+            return olderIsNew;
+        }
+        long bit = 1L << (-ahead - 1);
+        boolean isNew = (window.receivedBits & bit) == 0;
+        window.receivedBits |= bit;
+        return isNew;
+    }
+
+    /** Returns an estimate of the heap that the filter holds, in bytes. */
+    public long footprint() {
+        return (long) bySender.size() * SENDER_BYTES;
+    }
+
+    /** Forgets all but the most recent senders. */
+    public void trim(int senders) {
+        Iterator<String> oldestFirst = bySender.keySet().iterator();
+        while (bySender.size() > senders) {
+            oldestFirst.next();
+            oldestFirst.remove();
+        }
+    }
+
+    public void write(ByteBuf out) {
+        StanzaCodec.number(out, bySender.size());
+        bySender.forEach((sender, window) -> {
+            StanzaCodec.text(out, sender);
+            out.writeInt(window.last).writeLong(window.receivedBits);
+        });
+    }
+
+    public static DuplicateFilter read(ByteBuf in) {
+        DuplicateFilter filter = new DuplicateFilter();
+        for (long count = StanzaCodec.number(in); count > 0; count--) {
+            String sender = StanzaCodec.text(in);
+            Window window = new Window();
+            window.last = in.readInt();
+            window.receivedBits = in.readLong();
+            filter.bySender.put(sender, window);
+        }
+        return filter;
+    }
+}

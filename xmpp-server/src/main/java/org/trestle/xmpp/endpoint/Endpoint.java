@@ -1,0 +1,555 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.channel.EventLoop;
+import java.time.Instant;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
+ * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
+ *
+ * <p>While its peer is not reading, each of its senders is paused once ({@link CongestionTracker}) and only briefly
+ * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#maxExcessBytes}.
+ */
+public abstract class Endpoint implements StanzaSource, StreamListener {
+
+    /** The result of delivering a stanza to an endpoint. */
+    public enum Delivery {
+        /** The endpoint has accepted the stanza. */
+        TAKEN,
+        /** There is no room for a stanza that cannot be refused. */
+        FULL,
+        /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be told. */
+        REFUSED,
+        /** The stream has closed, and the stanza was not written. */
+        CLOSED
+    }
+
+    /** The prefix of a component's {@link #audience}. No session ID contains it. */
+    public static final String COMPONENT_AUDIENCE = "@";
+
+    private static final StreamError OUT_OF_MEMORY = StreamError.of(
+            StreamError.Condition.RESOURCE_CONSTRAINT,
+            "the server is short of memory, and too much is queued for this session; connect again");
+
+    private final String id;
+    private final Priority priority;
+    private final EventLoop loop;
+    private final EndpointContext context;
+    private final long since;
+    private final CongestionTracker congestion;
+    private final Backpressure backpressure;
+    private final KeepAlive keepAlive;
+    private final EndpointMemory memory;
+    private final QueueAdmission admission;
+    private final Outbox outbox;
+    private final PendingRequests pending;
+    private volatile XmppStream stream;
+
+    private volatile boolean closed;
+    private volatile boolean halfClosed;
+
+    protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
+        this.id = id;
+        this.priority = priority;
+        this.loop = stream.loop();
+        this.context = context;
+        this.since = context.timers().now().toEpochMilli();
+        this.congestion = new CongestionTracker(this, context);
+        this.backpressure = new Backpressure(this, context);
+        this.memory = new EndpointMemory(this, loop, context.memory());
+        this.admission = new QueueAdmission(this, memory, congestion, context);
+        this.outbox = new Outbox(this, admission, congestion, context);
+        this.pending = new PendingRequests(this, context.memory().routing());
+        this.keepAlive = new KeepAlive(context.limits(), context.nanos());
+        this.stream = stream;
+    }
+
+    // Identity. These methods are thread-safe.
+
+    /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
+    public final String id() {
+        return id;
+    }
+
+    /** Returns the full JID of a session, or the domain of a component. */
+    public abstract Jid address();
+
+    /** Returns the priority that {@link PeerPriorities} gave this endpoint when it was created on this node. */
+    @Override
+    public final Priority priority() {
+        return priority;
+    }
+
+    /**
+     * Returns the key under which the presence delivered to this endpoint is tracked. This is its ID, unless other
+     * endpoints can take its place.
+     */
+    public String audience() {
+        return id;
+    }
+
+    /** Returns the wall-clock time at which the endpoint was created. */
+    public final Instant since() {
+        return Instant.ofEpochMilli(since);
+    }
+
+    /** Returns the current stream, which changes when a session is resumed. */
+    public final XmppStream stream() {
+        return stream;
+    }
+
+    public final EndpointContext context() {
+        return context;
+    }
+
+    public final EventLoop loop() {
+        return loop;
+    }
+
+    /**
+     * Runs a task on the endpoint's event loop, immediately if the caller is on that loop. The task is dropped if the
+     * loop has shut down.
+     */
+    public final void onLoop(Runnable task) {
+        if (loop.inEventLoop()) {
+            task.run();
+        } else {
+            runLater(task);
+        }
+    }
+
+    /** Queues a task on the endpoint's event loop behind all pending tasks, even if the caller is on that loop. */
+    public final void runLater(Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException stopped) {
+            context.meters().lateTask();
+        }
+    }
+
+    /** Returns whether another stream or node can resume this endpoint. */
+    public boolean isResumable() {
+        return false;
+    }
+
+    /**
+     * Returns the sequence number of the inbound stanza being handled, for duplicate detection, or 0 if it has none.
+     * Runs on the endpoint's event loop.
+     */
+    public int sequenceNumber() {
+        return 0;
+    }
+
+    /**
+     * Returns the ID of the sequence to which its {@linkplain #sequenceNumber sequence numbers} belong. Runs on the endpoint's
+     * event loop.
+     */
+    public String sequenceId() {
+        return id;
+    }
+
+    /**
+     * Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event
+     * loop.
+     */
+    public boolean isNew(String sender, int sequenceNumber) {
+        return true;
+    }
+
+    /**
+     * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
+     * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.
+     */
+    public void deferAckUntil(CompletionStage<?> written) {}
+
+    /**
+     * Commits a change on behalf of the peer. Features use this instead of {@link Tables#commit}, also for retries, so that the change
+     * cannot overtake what the peer sends after a failover. Thread-safe.
+     */
+    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
+        return tables.commit(change);
+    }
+
+    /**
+     * Whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
+     * error here. Thread-safe.
+     */
+    public boolean willResend() {
+        return false;
+    }
+
+    // Outbound stanzas.
+
+    /**
+     * Reserves room for a stanza that is about to be queued on the endpoint's event loop, and returns false if there is
+     * none. {@link #unreserve} releases the reservation. Thread-safe.
+     */
+    public final boolean reserve(Stanza stanza, Priority sender) {
+        return congestion.reserve(stanza, sender);
+    }
+
+    /** Returns whether a local sender should pause until its stanza has reached this endpoint's loop. Thread-safe. */
+    public final boolean isBacklogged() {
+        return congestion.isBacklogged();
+    }
+
+    /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
+    public final void unreserve(Stanza stanza) {
+        congestion.unreserve(stanza);
+    }
+
+    /**
+     * Writes a stanza, and pauses {@code source} if the peer falls behind. The server's own stanzas, which have no source, are never
+     * omitted: the stream ends when there is no room for one.
+     */
+    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
+        return deliver(stanza, source, false);
+    }
+
+    /**
+     * Like {@link #deliver(Stanza, StanzaSource)}.
+     *
+     * @param copy whether other recipients also get this stanza
+     */
+    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
+        return deliver(stanza, source, copy, source == null ? null : source.priority());
+    }
+
+    /**
+     * Like {@link #deliver(Stanza, StanzaSource, boolean)}, for a stanza whose sender may be known without a source.
+     *
+     * @param sender null for the server's own stanzas
+     */
+    public final Delivery deliver(
+            Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
+        return outbox.deliver(stanza, source, copy, sender);
+    }
+
+    /**
+     * Returns whether a stanza without room is refused. Otherwise the recipient's stream ends, so that it does not mistake what it has
+     * received for everything. An anonymous sender is always refused, because it must not be able to end another session.
+     */
+    public static boolean isRefusable(Stanza stanza, Priority sender) {
+        return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
+    }
+
+    /**
+     * Delivers a stanza that every node derives from the replicated log.
+     *
+     * @param logIndex the log index of the event
+     * @param indexInEntry the position of the stanza among those of that log entry
+     */
+    public void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry) {
+        deliver(stanza, null, true);
+    }
+
+    /**
+     * Like {@link #deliverFromLog(Stanza, long, int)}, for a stanza that an occupant has caused. It is omitted if that occupant is anonymous and
+     * would otherwise use up the queue of an account.
+     *
+     * @param author the real address of the occupant, or null if the stanza must be delivered
+     */
+    public final void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry, @Nullable Jid author) {
+        if (author == null || !outbox.omits(stanza, author)) {
+            deliverFromLog(stanza, logIndex, indexInEntry);
+        }
+    }
+
+    /** Writes a stanza to the stream, and returns false if the stream has closed. */
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
+        return stream.send(stanza);
+    }
+
+    /**
+     * Records that the stanza from this source is not delivered and must not be resent. Runs on the endpoint's event
+     * loop.
+     */
+    public void skipped(StanzaSource source) {}
+
+    /** Returns whether the peer is keeping up with its output. */
+    protected boolean isKeepingUp() {
+        return stream.writable();
+    }
+
+    /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
+    public Delivery probed(Presence probe, @Nullable StanzaSource source) {
+        return deliver(probe, source);
+    }
+
+    /** Installs a client state indication queue, or removes it if null. Stanzas in the previous queue are sent. */
+    public final void setCsiQueue(@Nullable CsiQueue other) {
+        outbox.queue(other);
+    }
+
+    /** Returns whether a client state indication queue is installed. */
+    public final boolean hasCsiQueue() {
+        return outbox.hasQueue();
+    }
+
+    @Override
+    public final void writable() {
+        if (congestion.isSlow() && isKeepingUp()) {
+            congestion.end();
+        }
+    }
+
+    // Memory accounting.
+
+    /** Returns the account of this endpoint's memory. */
+    public final EndpointMemory memory() {
+        return memory;
+    }
+
+    public final QueueAdmission admission() {
+        return admission;
+    }
+
+    /** Returns the heap that the endpoint holds besides its queues, in bytes. On the loop. */
+    protected abstract long stateBytes();
+
+    /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
+    public final void stateChanged() {
+        memory.state(closed ? 0 : stateBytes() + outbox.queuedBytes());
+    }
+
+    /** Starts to charge the buffers of the current stream. On the loop. */
+    final void watchStream() {
+        stream.watchBuffers(memory.newStream());
+    }
+
+    /** Ends the endpoint to free heap. On the loop. */
+    final void shed() {
+        if (!closed) {
+            context.meters().shed();
+            end(OUT_OF_MEMORY);
+        }
+    }
+
+    /** Closes the connection to free its output. A resumable session survives this. On the loop. */
+    final void shedConnection() {
+        if (closed || halfClosed) {
+            shed();
+        } else if (isConnected()) {
+            context.meters().shed();
+            abortConnection(OUT_OF_MEMORY);
+        } else {
+            stream.drop();
+        }
+        memory.newStream(); // The endpoint no longer answers for whatever the closed stream still holds.
+    }
+
+    // Inbound stanzas, which subclasses handle.
+
+    /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. On the loop. */
+    public final void pending(Stanza request, CompletionStage<?> done) {
+        pending.add(request, done);
+    }
+
+    final void updateReading() {
+        if (!closed) {
+            setReading(!backpressure.isPaused());
+        }
+    }
+
+    @Override
+    public void answered(@Nullable Stanza reply) {
+        if (reply != null) {
+            deliver(reply, null);
+        }
+    }
+
+    @Override
+    public final void hold(Object holder) {
+        onLoop(() -> {
+            if (!closed) {
+                backpressure.hold(holder);
+            }
+        });
+    }
+
+    @Override
+    public final void release(Object holder) {
+        onLoop(() -> {
+            if (!closed) {
+                backpressure.release(holder);
+            }
+        });
+    }
+
+    /** Pauses or resumes reading from the peer. */
+    final void setReading(boolean on) {
+        keepAlive.resetIdleTimer(context.nanos());
+        stream.reading(on && !pending.isFull());
+    }
+
+    /** Returns when data was last received from the peer, on the clock of {@link EndpointContext#nanos}. */
+    public final long lastReceivedNanos() {
+        return keepAlive.idleSinceNanos();
+    }
+
+    /**
+     * Returns whether data was received from the peer after this time. Received data is noticed with a delay of about a
+     * second.
+     */
+    public final boolean hasReceivedSince(long moment) {
+        return keepAlive.hasReceivedSince(moment);
+    }
+
+    // Periodic checks.
+
+    /** Disconnects a peer that is not reading or not responding. Called about once a second. */
+    public final void tick() {
+        if (closed || halfClosed) {
+            return;
+        }
+        long now = context.nanos();
+        if (stream.receivedSinceLastCheck()) {
+            keepAlive.received(now);
+        }
+        memory.tick();
+        admission.expireShares();
+        onTick();
+        stateChanged();
+        if (closed || !isConnected()) {
+            return;
+        }
+        StreamError slowReaderError = congestion.slowReaderError(now);
+        if (slowReaderError != null) {
+            abortConnection(slowReaderError);
+            return;
+        }
+        congestion.resumeIfCleared();
+        // Expire old pause requests, because another node's request to resume reading may have been lost.
+        backpressure.expireHoldsBefore(
+                now - context.limits().slowReaderTimeout().multipliedBy(2).toNanos());
+        if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
+            performKeepAlive(keepAlive.nextAction(now));
+        }
+    }
+
+    private void performKeepAlive(KeepAlive.Action due) {
+        switch (due) {
+            case GIVE_UP -> {
+                context.meters().deadClosed();
+                abortConnection(keepAlive.timeoutError());
+            }
+            case ASK -> ping();
+            case KEEP_ALIVE -> stream.keepAlive();
+            case NOTHING -> {}
+        }
+    }
+
+    /** Called about once a second, with or without a stream. */
+    protected void onTick() {}
+
+    /** Returns whether the endpoint has a stream. Thread-safe. */
+    protected boolean isConnected() {
+        return true;
+    }
+
+    /** Sends a request that the peer must answer, to check that it is alive. */
+    protected abstract void ping();
+
+    /** Closes the connection of an unresponsive peer. By default this ends the endpoint. */
+    protected void abortConnection(StreamError error) {
+        end(error);
+    }
+
+    /** Clears the backpressure in both directions when the stream has closed but the endpoint remains. */
+    public final void disconnected() {
+        congestion.end();
+        backpressure.clear();
+    }
+
+    /** Attaches a new stream, which must be on the same event loop. */
+    public final void reconnected(XmppStream other) {
+        stream = other;
+        keepAlive.reconnected(context.nanos());
+        watchStream();
+        if (pending.isFull()) {
+            updateReading();
+        }
+    }
+
+    // Closing.
+
+    public final boolean isClosed() {
+        return closed;
+    }
+
+    /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
+    public final void overrun() {
+        onLoop(() -> {
+            if (!closed) {
+                context.meters().overrun();
+                end(StreamError.of(
+                        StreamError.Condition.RESOURCE_CONSTRAINT,
+                        "too much output is queued for this stream; the peer is not reading fast enough"));
+            }
+        });
+    }
+
+    /** Ends the stream, with an error unless it is null. The endpoint accepts no stanzas afterwards. Thread-safe. */
+    public final void close(@Nullable StreamError error) {
+        onLoop(() -> end(error));
+    }
+
+    /**
+     * Returns whether the server has ended its side of the stream and only handles the peer's in-flight stanzas.
+     * Thread-safe.
+     */
+    public final boolean isHalfClosed() {
+        return halfClosed;
+    }
+
+    /**
+     * Ends the stream gracefully: nothing more is sent, but the peer's in-flight stanzas are still handled. Runs on the
+     * endpoint's event loop.
+     */
+    protected final void closeGracefully(StreamError error) {
+        if (!closed && !halfClosed) {
+            halfClosed = true;
+            disconnected();
+            stream.closeAfterInFlight(error);
+        }
+    }
+
+    public final void end(@Nullable StreamError error) {
+        if (!closed) {
+            closed();
+            stream.close(error);
+        }
+    }
+
+    /** Marks the endpoint as closed and releases its resources. */
+    @Override
+    public final void closed() {
+        if (!closed) {
+            closed = true;
+            congestion.resumeSources();
+            backpressure.clear();
+            outbox.queue(null);
+            stateChanged();
+            onClosed();
+        }
+    }
+
+    /** Called once, when the endpoint closes. Its stream has closed or is about to. */
+    protected abstract void onClosed();
+}

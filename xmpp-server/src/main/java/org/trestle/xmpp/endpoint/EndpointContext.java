@@ -1,0 +1,23 @@
+package org.trestle.xmpp.endpoint;
+
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.LoginListener;
+
+/** The dependencies that all endpoints of a node share. */
+public record EndpointContext(
+        StanzaRouter router,
+        SessionLimits limits,
+        Timers timers,
+        SessionMeters meters,
+        LoginListener logins,
+        NodeReplication replication,
+        PeerPriorities priorities,
+        SessionMemory memory) {
+
+    /** Returns the monotonic time, for intervals. */
+    public long nanos() {
+        return timers.nanos();
+    }
+}

@@ -1,0 +1,83 @@
+package org.trestle.xmpp.endpoint;
+
+import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stream.StreamError;
+
+/**
+ * Detects a dead peer (RFC 6120 4.6.1). An idle peer is sent a whitespace keepalive, then pinged, and finally
+ * disconnected. Confined to the event loop of the endpoint.
+ */
+final class KeepAlive {
+    /** The action that is due for a peer. */
+    enum Action {
+        NOTHING,
+        KEEP_ALIVE,
+        ASK,
+        GIVE_UP
+    }
+
+    private final SessionLimits limits;
+    private long idleSinceNanos;
+    private boolean hasReceived;
+    private long lastReceivedNanos;
+    private boolean pingSent;
+    private boolean whitespaceSent;
+
+    KeepAlive(SessionLimits limits, long now) {
+        this.limits = limits;
+        this.idleSinceNanos = now;
+    }
+
+    /** Returns when data was last received from the peer, or when the idle timer was last reset. */
+    long idleSinceNanos() {
+        return idleSinceNanos;
+    }
+
+    /** Returns whether data was received from the peer after this time. */
+    boolean hasReceivedSince(long moment) {
+        return hasReceived && lastReceivedNanos - moment > 0;
+    }
+
+    /** Records that data was received from the peer. */
+    void received(long now) {
+        idleSinceNanos = now;
+        lastReceivedNanos = now;
+        hasReceived = true;
+        pingSent = false;
+        whitespaceSent = false;
+    }
+
+    /** Resets the idle timer, because time during which reading was paused must not count against the peer. */
+    void resetIdleTimer(long now) {
+        idleSinceNanos = now;
+    }
+
+    /** Resets the idle timer and any outstanding ping for a new connection. */
+    void reconnected(long now) {
+        idleSinceNanos = now;
+        pingSent = false;
+    }
+
+    Action nextAction(long now) {
+        long silent = now - idleSinceNanos;
+        long idle = limits.idleTimeout().toNanos();
+        if (pingSent) {
+            return silent > idle + limits.pingTimeout().toNanos() ? Action.GIVE_UP : Action.NOTHING;
+        }
+        if (silent > idle) {
+            pingSent = true;
+            return Action.ASK;
+        }
+        if (!whitespaceSent && silent > idle / 2) {
+            whitespaceSent = true;
+            return Action.KEEP_ALIVE;
+        }
+        return Action.NOTHING;
+    }
+
+    StreamError timeoutError() {
+        return StreamError.of(
+                StreamError.Condition.CONNECTION_TIMEOUT,
+                "no answer to a ping within " + limits.pingTimeout().toSeconds() + " s");
+    }
+}

@@ -1,0 +1,122 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.Endpoint.Delivery;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * The outbound path of one endpoint: admission control, the queue of an inactive client, and the write. Confined to the
+ * event loop of the endpoint.
+ */
+final class Outbox {
+    /** A departure from a room of up to this size is always delivered. */
+    private static final int SMALL_DEPARTURE_BYTES = 4096;
+
+    private final Endpoint endpoint;
+    private final QueueAdmission admission;
+    private final CongestionTracker congestion;
+    private final EndpointContext context;
+    private @Nullable CsiQueue queue;
+
+    Outbox(Endpoint endpoint, QueueAdmission admission, CongestionTracker congestion, EndpointContext context) {
+        this.endpoint = endpoint;
+        this.admission = admission;
+        this.congestion = congestion;
+        this.context = context;
+    }
+
+    /** See {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority)}. */
+    Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
+        if (isClosing()) {
+            return Delivery.CLOSED;
+        }
+        boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
+        if (sender != null && refusable && !admission.admits(stanza, sender)) {
+            context.meters().full();
+            return Delivery.REFUSED;
+        }
+        CsiQueue waiting = queue;
+        if (waiting != null) {
+            if (!admission.isUnderPressure() && waiting.defer(stanza)) {
+                endpoint.stateChanged();
+                return Delivery.TAKEN;
+            }
+            flush(waiting);
+        }
+        return send(stanza, source, copy, refusable);
+    }
+
+    private boolean isClosing() {
+        return endpoint.isClosed() || endpoint.isHalfClosed();
+    }
+
+    private Delivery send(Stanza stanza, @Nullable StanzaSource source, boolean copy, boolean refusable) {
+        if (isClosing()) {
+            return Delivery.CLOSED;
+        }
+        if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {
+            if (refusable) {
+                return Delivery.REFUSED;
+            }
+            if (source == null) {
+                endpoint.overrun();
+            }
+            return Delivery.FULL;
+        }
+        if (!endpoint.write(stanza, source, copy)) {
+            return Delivery.CLOSED;
+        }
+        if (!endpoint.isClosed()) {
+            congestion.written(source);
+        }
+        return Delivery.TAKEN;
+    }
+
+    /** Returns whether a room's stanza is omitted because its anonymous author would otherwise use up the queue of an account. */
+    boolean omits(Stanza stanza, Jid author) {
+        boolean omit = endpoint.priority() != Priority.ANONYMOUS
+                && !admission.isShort()
+                && !isSmallDeparture(stanza)
+                && context.priorities().of(author) == Priority.ANONYMOUS
+                && !admission.admitsFromRoom(stanza);
+        if (omit) {
+            context.meters().omitted();
+        }
+        return omit;
+    }
+
+    private static boolean isSmallDeparture(Stanza stanza) {
+        return stanza instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && stanza.footprint() <= SMALL_DEPARTURE_BYTES;
+    }
+
+    /** Replaces the queue of an inactive client, and sends what the previous one holds. */
+    void queue(@Nullable CsiQueue other) {
+        CsiQueue before = queue;
+        queue = other;
+        if (before != null) {
+            flush(before);
+        }
+    }
+
+    boolean hasQueue() {
+        return queue != null;
+    }
+
+    long queuedBytes() {
+        return queue == null ? 0 : queue.footprint();
+    }
+
+    private void flush(CsiQueue waiting) {
+        List<Stanza> stanzas = waiting.drain();
+        if (!stanzas.isEmpty()) {
+            endpoint.stateChanged();
+            stanzas.forEach(stanza -> send(stanza, null, false, false));
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The inbound stanzas of one peer whose changes are being committed to the log. They count as handled only after the
+ * commit, so that the peer resends whatever a failing node has not committed. Confined to the endpoint's event loop.
+ */
+public final class PendingCommits {
+
+    private static final class Entry {
+        final int number;
+        boolean done;
+
+        @Nullable
+        Runnable callback;
+
+        Entry(int number) {
+            this.number = number;
+        }
+    }
+
+    private final Deque<Entry> entries = new ArrayDeque<>(0);
+
+    public void add(int number, CompletionStage<?> written, Endpoint session) {
+        if (written.toCompletableFuture().isDone()) {
+            return;
+        }
+        Entry entry = new Entry(number);
+        entries.add(entry);
+        written.whenComplete((done, failed) -> session.onLoop(() -> {
+            entry.done = true;
+            if (entries.peek() == entry) {
+                settle();
+            }
+        }));
+    }
+
+    private void settle() {
+        for (Entry first = entries.peek(); first != null && first.done; first = entries.peek()) {
+            entries.remove();
+            Runnable callback = first.callback;
+            if (callback != null) {
+                callback.run();
+            }
+        }
+    }
+
+    /** Returns how many of the first {@code received} stanzas precede the oldest pending commit. */
+    public int settled(int received) {
+        Entry first = entries.peek();
+        return first == null ? received : first.number - 1;
+    }
+
+    /** Runs {@code task} when all commits that are pending now have succeeded or failed. */
+    public void whenSettled(Runnable task) {
+        Entry last = entries.peekLast();
+        if (last == null) {
+            task.run();
+            return;
+        }
+        Runnable before = last.callback;
+        last.callback = before == null
+                ? task
+                : () -> {
+                    before.run();
+                    task.run();
+                };
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * The stanzas of one endpoint that wait for the cluster to commit a change. The endpoint is not read while it has too many of them.
+ * Unlike {@link Backpressure} this has no time limit, because only the endpoint's own requests are in the way. Confined to the event
+ * loop of the endpoint.
+ */
+final class PendingRequests {
+    private static final int MAX_REQUESTS = 64;
+    private static final long MAX_BYTES = 1024 * 1024;
+
+    /** A pending request holds its parsed elements, which take a multiple of its bytes. */
+    private static final int PARSED_FACTOR = 4;
+
+    private final Endpoint endpoint;
+    private final Budget budget;
+    private int requests;
+    private long bytes;
+    private boolean full;
+
+    PendingRequests(Endpoint endpoint, Budget budget) {
+        this.endpoint = endpoint;
+        this.budget = budget;
+    }
+
+    void add(Stanza request, CompletionStage<?> done) {
+        long size = (long) request.footprint() * PARSED_FACTOR;
+        budget.acquire(size);
+        requests++;
+        bytes += size;
+        update();
+        done.whenComplete((result, failure) -> endpoint.onLoop(() -> {
+            budget.release(size);
+            requests--;
+            bytes -= size;
+            update();
+        }));
+    }
+
+    /** Returns whether the endpoint must not be read. */
+    boolean isFull() {
+        return full;
+    }
+
+    private void update() {
+        boolean now = requests >= MAX_REQUESTS
+                || bytes >= MAX_BYTES
+                || (requests > 0 && !budget.admits(0, Priority.UNAUTHENTICATED));
+        if (now != full) {
+            full = now;
+            endpoint.updateReading();
+        }
+    }
+}

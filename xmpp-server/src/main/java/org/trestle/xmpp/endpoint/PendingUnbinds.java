@@ -1,0 +1,59 @@
+package org.trestle.xmpp.endpoint;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Removes the directory entries of closed endpoints and retries until the cluster commits the removal, because a stale
+ * entry would attract stanzas. Its size is bounded by the number of endpoints that closed while the cluster was
+ * unavailable.
+ */
+public final class PendingUnbinds {
+    private final BooleanSupplier serving;
+    private final Map<String, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
+    private final Map<String, Supplier<? extends CompletionStage<Void>>> toRetry = new ConcurrentHashMap<>();
+
+    /** @param serving whether this node is serving; retries are suspended while it is not */
+    public PendingUnbinds(BooleanSupplier serving) {
+        this.serving = serving;
+    }
+
+    /**
+     * Runs {@code attempt} now, and retries it later if it fails.
+     *
+     * @param id the ID of the endpoint
+     */
+    public void unbind(String id, Supplier<? extends CompletionStage<Void>> attempt) {
+        CompletableFuture<Boolean> attempted = new CompletableFuture<>();
+        inFlight.put(id, attempted);
+        attempt.get().whenComplete((done, failed) -> {
+            inFlight.remove(id);
+            attempted.complete(failed == null);
+            if (failed != null) {
+                toRetry.put(id, attempt);
+            }
+        });
+    }
+
+    /** Called about once a second. */
+    public void tick() {
+        if (!toRetry.isEmpty() && serving.getAsBoolean()) {
+            Map<String, Supplier<? extends CompletionStage<Void>>> now = Map.copyOf(toRetry);
+            toRetry.keySet().removeAll(now.keySet());
+            now.forEach(this::unbind);
+        }
+    }
+
+    /** Completes when all attempts that are now in flight have succeeded or failed. */
+    public CompletionStage<Void> settled() {
+        return CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
+    }
+
+    public int size() {
+        return toRetry.size();
+    }
+}

@@ -1,0 +1,203 @@
+package org.trestle.xmpp.endpoint;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Decides whether one endpoint may be given another stanza, by the node's budgets, the limit of its account, and the share of an
+ * anonymous sender. A peer that keeps up is served from the reserved part of the budgets, whatever its priority. Confined to the
+ * event loop of the endpoint.
+ */
+public final class QueueAdmission {
+    // The use of a budget, in percent, at which a stanza that cannot be refused ends its recipient. The shedder
+    // normally acts long
+    // before that; these ceilings stop a fan-out that happens within a single task of an event loop.
+    private static final int ANONYMOUS_CEILING = 100;
+    private static final int ACCOUNT_CEILING = 110;
+    private static final int RESERVED_CEILING = 125;
+
+    /** The ceilings of anonymous sessions and accounts are lower by this much once their peer has stopped reading. */
+    private static final int SLOW_PEER_MARGIN = 10;
+
+    /** A stanza of up to this size for a peer that keeps up is admitted up to the highest ceiling, so a burst does not affect it. */
+    private static final int SMALL_STANZA_BYTES = 8 * 1024;
+
+    // Fractions of the endpoint's queue limit.
+    private static final int UNTRACKED_DIVISOR = 64;
+    private static final int ONE_SENDER_DIVISOR = 4;
+    private static final int MODEST_SENDER_DIVISOR = 256;
+
+    private final Endpoint endpoint;
+    private final EndpointMemory memory;
+    private final CongestionTracker congestion;
+    private final SessionMemory node;
+    private final long queueLimit;
+
+    /** The least that a stanza costs, so that one unit covers both the limit in bytes and the limit in stanzas. */
+    private final long minCost;
+
+    private @Nullable AnonymousShares shares;
+
+    QueueAdmission(Endpoint endpoint, EndpointMemory memory, CongestionTracker congestion, EndpointContext context) {
+        this.endpoint = endpoint;
+        this.memory = memory;
+        this.congestion = congestion;
+        this.node = context.memory();
+        StreamManagementLimits management = context.limits().management();
+        this.queueLimit = Math.min(management.bytes(), context.limits().maxExcessBytes());
+        this.minCost = queueLimit / management.stanzas();
+    }
+
+    /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */
+    public boolean isUnderPressure() {
+        return !node.heap().admits(0, Priority.ANONYMOUS);
+    }
+
+    /** Returns whether there is room for a stanza that cannot be refused. */
+    boolean admitsMandatory(Stanza stanza) {
+        if (isKeepingUp() || endpoint.priority() == Priority.RESERVED) {
+            return isBelow(stanza.footprint(), RESERVED_CEILING);
+        }
+        int ceiling = endpoint.priority() == Priority.ACCOUNT ? ACCOUNT_CEILING : ANONYMOUS_CEILING;
+        return isBelow(stanza.footprint(), congestion.isSlow() ? ceiling - SLOW_PEER_MARGIN : ceiling);
+    }
+
+    private boolean isBelow(int size, int percent) {
+        return isBelow(node.heap(), size, percent) && isBelow(node.output(), size, percent);
+    }
+
+    private static boolean isBelow(Budget budget, int size, int percent) {
+        boolean below = budget.used() + size <= SessionMemory.percent(budget, percent);
+        if (!below) {
+            budget.recordRefusal();
+        }
+        return below;
+    }
+
+    /** Returns whether a stanza that can be refused is accepted from a sender of this priority. */
+    boolean admits(Stanza stanza, Priority sender) {
+        int size = stanza.footprint();
+        boolean anonymous = sender == Priority.ANONYMOUS;
+        // Anonymous senders must not build up the queues of many accounts in the reserved part of the budgets.
+        boolean reserved = (anonymous && endpoint.priority() == Priority.ACCOUNT)
+                ? memory.behindBytes() + size <= MemoryLimits.SMALL_BACKLOG_BYTES && !memory.isStalled()
+                : isKeepingUp();
+        Priority priority = reserved ? Priority.RESERVED : lower(sender, endpoint.priority());
+        boolean fits = (reserved && size <= SMALL_STANZA_BYTES)
+                ? isBelow(size, RESERVED_CEILING)
+                : budgetsAdmit(size, priority);
+        if (!fits) {
+            return false;
+        }
+        if (!reserved && endpoint.priority() != Priority.RESERVED && !ownerAdmits(size, priority)) {
+            return false;
+        }
+        return !anonymous || admitsFromAnonymous(stanza, false);
+    }
+
+    /**
+     * Returns whether a room's stanza with an anonymous author is delivered to this account. The author cannot be told of a refusal,
+     * so a stanza is omitted only when the queue is half full or the node is short of memory.
+     */
+    boolean admitsFromRoom(Stanza stanza) {
+        boolean fits = isKeepingUp()
+                || budgetsAdmit(
+                        stanza.footprint(),
+                        endpoint.priority() == Priority.RESERVED ? Priority.ACCOUNT : Priority.ANONYMOUS);
+        return fits && admitsFromAnonymous(stanza, true);
+    }
+
+    /** Returns whether the queue is so short that no sender's share of it is tracked. */
+    boolean isShort() {
+        return queueCost() <= queueLimit / UNTRACKED_DIVISOR && isKeepingUp();
+    }
+
+    private boolean isKeepingUp() {
+        return memory.behindBytes() <= MemoryLimits.SMALL_BACKLOG_BYTES;
+    }
+
+    private static Priority lower(Priority one, Priority other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+
+    private boolean budgetsAdmit(int size, Priority priority) {
+        return admits(node.heap(), size, priority)
+                && (!endpoint.isConnected() || admits(node.output(), size, priority));
+    }
+
+    private static boolean admits(Budget budget, int size, Priority priority) {
+        boolean admitted = budget.admits(size, priority);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    private boolean ownerAdmits(int size, Priority priority) {
+        if (!node.accountAdmits(endpoint.address().bare(), size)) {
+            return false;
+        }
+        // A stanza for an account is refused rather than accepted without a replica.
+        if (endpoint.priority() == Priority.ACCOUNT
+                && memory.isReplicated()
+                && !node.replicationAdmits(size, priority)) {
+            node.replicas().recordRefusal();
+            return false;
+        }
+        return true;
+    }
+
+    /**
+     * Anonymous senders together may fill one half of the queue, and a single one a quarter if the peer is stalled. The third quarter is
+     * open to those who have little in the queue, and the last quarter to none of them.
+     */
+    private boolean admitsFromAnonymous(Stanza stanza, boolean fromRoom) {
+        long queued = queueCost();
+        Jid sender = stanza.from();
+        if (queued <= queueLimit / UNTRACKED_DIVISOR || sender == null) {
+            return true;
+        }
+        expireShares();
+        AnonymousShares tracked = shares == null ? new AnonymousShares() : shares;
+        long cost = Math.max(stanza.footprint(), minCost);
+        long own = tracked.of(sender) + cost;
+        boolean modest = own <= queueLimit / MODEST_SENDER_DIVISOR;
+        boolean admitted = queued + cost <= queueLimit / 4 * 3
+                && (fromRoom || !memory.isStalled() || own <= queueLimit / ONE_SENDER_DIVISOR)
+                && (modest || tracked.total() + cost <= queueLimit / 2);
+        if (admitted) {
+            shares = tracked;
+            tracked.add(sender, cost, memory.retainedTotal());
+        }
+        return admitted;
+    }
+
+    /** Called before each use of the shares and about once a second. */
+    void expireShares() {
+        AnonymousShares tracked = shares;
+        // Nothing expires while the peer is slow: a sender could otherwise keep it slow until it is disconnected.
+        if (tracked != null && !congestion.isSlow()) {
+            tracked.expire(memory.backlogStanzas() == 0 ? Long.MAX_VALUE : memory.releasedTotal() - 1);
+            if (tracked.total() == 0) {
+                shares = null;
+            }
+        }
+    }
+
+    /** Returns the bytes that count against the endpoint's queue limit. */
+    private long queueCost() {
+        long retained = Math.max(memory.backlogBytes(), memory.backlogStanzas() * minCost);
+        return Math.max(retained, congestion.excess());
+    }
+
+    /** Returns whether the endpoint's state may grow from {@code before} to {@code after} bytes. */
+    public boolean admitsState(long before, long after) {
+        return after <= Math.max(before, MemoryLimits.SMALL_BACKLOG_BYTES / 4)
+                || admits(node.heap(), (int) (after - before), endpoint.priority());
+    }
+}

@@ -1,0 +1,136 @@
+package org.trestle.xmpp.endpoint;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.policy.SessionLimits;
+
+/** The node-wide budgets of sessions and routing. Each endpoint charges them through its {@link EndpointMemory}. Thread-safe. */
+public final class SessionMemory {
+    /** The share of the session budget that the large queues of one account may take. */
+    private static final int ACCOUNT_PERCENT = 25;
+
+    /** The share of the replica budget above which the large queues of anonymous sessions are not replicated. */
+    private static final int ANONYMOUS_REPLICA_PERCENT = 35;
+
+    private final Budget heap;
+    private final Budget output;
+    private final Budget routing;
+    private final Budget replicas;
+    private final SessionShedder heapShedder;
+    private final SessionShedder outputShedder;
+    private final long maxAccountBytes;
+
+    /** For each account, the bytes by which its queues on this node exceed a small backlog. */
+    private final Map<Jid, Long> largeQueuesByAccount = new ConcurrentHashMap<>();
+
+    /** The same for all sessions that this node replicates to its standby. */
+    private final AtomicLong largeReplicatedQueues = new AtomicLong();
+
+    public SessionMemory(SessionLimits limits, Endpoints endpoints, MeterRegistry registry) {
+        MemoryLimits memory = limits.memory();
+        heap = new Budget(Resource.SESSION_MEMORY, memory.sessions(), registry);
+        output = new Budget(Resource.SESSION_OUTPUT, memory.output(), registry);
+        routing = new Budget(Resource.ROUTING_QUEUES, memory.routing(), registry);
+        replicas = new Budget(Resource.SESSION_REPLICAS, memory.replicas(), registry);
+        heapShedder = new SessionShedder(heap, endpoints, EndpointMemory::heapWeight, Endpoint::shed);
+        outputShedder = new SessionShedder(output, endpoints, EndpointMemory::outputWeight, Endpoint::shedConnection);
+        maxAccountBytes =
+                Math.max(percent(heap, ACCOUNT_PERCENT), limits.management().bytes() * 5L / 4);
+    }
+
+    static long percent(Budget budget, int percent) {
+        return budget.limit() * percent / 100;
+    }
+
+    /**
+     * Charges a stanza to the {@linkplain #routing routing budget} if it fits. A short queue is admitted with the next higher priority,
+     * and anonymous senders may fill only half of any queue.
+     *
+     * @param queued the bytes that the queue already holds
+     * @param maxQueued the limit of that queue
+     */
+    public boolean tryAcquireRouting(int bytes, Priority sender, long queued, long maxQueued) {
+        boolean anonymous = sender == Priority.ANONYMOUS;
+        if (queued + bytes > (anonymous ? maxQueued / 2 : maxQueued)) {
+            return false;
+        }
+        boolean isShort = queued + bytes <= MemoryLimits.SMALL_BACKLOG_BYTES;
+        return routing.tryAcquire(bytes, !isShort ? sender : anonymous ? Priority.ACCOUNT : Priority.RESERVED);
+    }
+
+    /** Returns the budget for stanzas between their sender and the event loop of their recipient. */
+    public Budget routing() {
+        return routing;
+    }
+
+    /** Returns the budget for the replicas that this node holds as a standby. */
+    public Budget replicas() {
+        return replicas;
+    }
+
+    Budget heap() {
+        return heap;
+    }
+
+    Budget output() {
+        return output;
+    }
+
+    /** Charges or, with a negative amount, releases heap. Shedding starts in a later task of {@code loop} if it is needed. */
+    void chargeHeap(long bytes, EventLoop loop) {
+        charge(heap, heapShedder, bytes, loop);
+    }
+
+    /** Like {@link #chargeHeap}, for direct memory. */
+    void chargeOutput(long bytes, EventLoop loop) {
+        charge(output, outputShedder, bytes, loop);
+    }
+
+    private static void charge(Budget budget, SessionShedder shedder, long bytes, EventLoop loop) {
+        if (bytes > 0) {
+            budget.acquire(bytes);
+            shedder.charged(loop);
+        } else if (bytes < 0) {
+            budget.release(-bytes);
+        }
+    }
+
+    void chargeAccount(Jid account, long bytes) {
+        largeQueuesByAccount.merge(account, bytes, (before, more) -> before + more == 0 ? null : before + more);
+    }
+
+    boolean accountAdmits(Jid account, long bytes) {
+        return largeQueuesByAccount.getOrDefault(account, 0L) + bytes <= maxAccountBytes;
+    }
+
+    void chargeReplication(long bytes) {
+        largeReplicatedQueues.addAndGet(bytes);
+    }
+
+    /** Returns whether a standby with the same limits as this node would have room for a larger queue of this priority. */
+    boolean replicationAdmits(long bytes, Priority priority) {
+        long share = priority == Priority.ANONYMOUS
+                ? percent(replicas, ANONYMOUS_REPLICA_PERCENT)
+                : priority.shareOf(replicas.limit());
+        return largeReplicatedQueues.get() + bytes <= share;
+    }
+
+    /** Returns whether nothing is charged to an account or to replication; for tests. */
+    public boolean hasNoLargeQueues() {
+        return largeQueuesByAccount.isEmpty() && largeReplicatedQueues.get() == 0;
+    }
+
+    /** Called about once a second, because a session can become stalled without any new charge. */
+    public void tick() {
+        heapShedder.tick();
+        outputShedder.tick();
+    }
+}

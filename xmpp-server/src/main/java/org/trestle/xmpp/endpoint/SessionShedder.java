@@ -1,0 +1,205 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.channel.EventLoop;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.policy.MemoryLimits;
+
+/**
+ * Frees one budget under pressure by ending its least trusted and largest consumers. Within a rank, the owner (an account, or the
+ * network address of anonymous sessions) that holds most loses its largest session first. Call bridges and Jitsi services are
+ * never shed. Thread-safe.
+ */
+final class SessionShedder {
+    /** Anonymous sessions that together hold less than this share are not the cause of the pressure. */
+    private static final int TOLERATED_ANONYMOUS_PERCENT = 10;
+
+    /** A pass is repeated within the same second only after the use has grown by this share. */
+    private static final int RESCAN_PERCENT = 2;
+
+    /** One pass frees at most this share, because each stanza of a shed session is stored or answered with an error. */
+    private static final int BATCH_PERCENT = 10;
+
+    private static final int IPV6_NETWORK_BYTES = 8;
+
+    /** The order of shedding. A rank is shed when the use exceeds {@code start} percent, until it is {@code target} percent. */
+    private enum Rank {
+        DETACHED_ANONYMOUS(55, 45),
+        STALLED_ANONYMOUS(55, 45),
+        LARGE_ANONYMOUS(80, 70),
+        SMALL_STALLED_ANONYMOUS(80, 70),
+        STALLED_ACCOUNT(95, 85),
+        OTHER_ANONYMOUS(100, 95),
+        OTHER_ACCOUNT(100, 95);
+
+        final int start;
+        final int target;
+
+        Rank(int start, int target) {
+            this.start = start;
+            this.target = target;
+        }
+    }
+
+    private record Candidate(Endpoint endpoint, long bytes) {}
+
+    /** The sessions of one account or address that may be shed at the same rank. */
+    private static final class Owner {
+        final PriorityQueue<Candidate> largestFirst = new PriorityQueue<>(
+                2, Comparator.comparingLong(Candidate::bytes).reversed());
+        long bytes;
+    }
+
+    private final Budget budget;
+    private final Endpoints endpoints;
+    private final ToLongFunction<EndpointMemory> weight;
+    private final Consumer<Endpoint> action;
+    private final long firstThreshold;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private volatile long threshold;
+
+    /**
+     * @param weight how much of the budget an endpoint holds
+     * @param action frees what an endpoint holds; called on the event loop of the endpoint
+     */
+    SessionShedder(
+            Budget budget, Endpoints endpoints, ToLongFunction<EndpointMemory> weight, Consumer<Endpoint> action) {
+        this.budget = budget;
+        this.endpoints = endpoints;
+        this.weight = weight;
+        this.action = action;
+        this.firstThreshold = SessionMemory.percent(budget, Rank.DETACHED_ANONYMOUS.start);
+        this.threshold = firstThreshold;
+    }
+
+    /** Schedules a pass if the use has crossed the threshold. The caller may be in the middle of a delivery. */
+    void charged(EventLoop loop) {
+        if (budget.used() > threshold && running.compareAndSet(false, true)) {
+            try {
+                loop.execute(this::pass);
+            } catch (RejectedExecutionException stopped) {
+                running.set(false);
+            }
+        }
+    }
+
+    void tick() {
+        threshold = firstThreshold;
+        if (budget.used() > firstThreshold) {
+            endpoints.loops().stream().findAny().ifPresent(this::charged);
+        }
+    }
+
+    /** Sheds one batch. Another pass follows, because stanzas that are shared with other sessions free less than their weight. */
+    private void pass() {
+        long used = budget.used();
+        List<Endpoint> victims = used > firstThreshold ? victims(used) : List.of();
+        if (victims.isEmpty()) {
+            threshold = Math.max(firstThreshold, used + SessionMemory.percent(budget, RESCAN_PERCENT));
+            running.set(false);
+            return;
+        }
+        AtomicInteger left = new AtomicInteger(victims.size());
+        for (Endpoint victim : victims) {
+            victim.runLater(() -> {
+                try {
+                    budget.recordRefusal();
+                    action.accept(victim);
+                } finally {
+                    if (left.decrementAndGet() == 0) {
+                        victim.runLater(this::pass);
+                    }
+                }
+            });
+        }
+    }
+
+    private List<Endpoint> victims(long used) {
+        Map<Rank, Map<Object, Owner>> ranks = new EnumMap<>(Rank.class);
+        long anonymous = 0;
+        for (Endpoint endpoint : endpoints.all()) {
+            long bytes = weight.applyAsLong(endpoint.memory());
+            if (bytes > 0 && endpoint.priority() != Priority.RESERVED && !endpoint.isClosed()) {
+                Owner owner = ranks.computeIfAbsent(rank(endpoint, bytes), first -> new HashMap<>())
+                        .computeIfAbsent(owner(endpoint), first -> new Owner());
+                owner.largestFirst.add(new Candidate(endpoint, bytes));
+                owner.bytes += bytes;
+                anonymous += endpoint.priority() == Priority.ANONYMOUS ? bytes : 0;
+            }
+        }
+        // Only the first rank that has victims is shed, so that the next pass judges the others by the real use.
+        for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
+            Rank rank = entry.getKey();
+            long excess = used - SessionMemory.percent(budget, rank.target);
+            if (rank.compareTo(Rank.STALLED_ACCOUNT) < 0 && used <= budget.limit()) {
+                excess = Math.min(excess, anonymous - SessionMemory.percent(budget, TOLERATED_ANONYMOUS_PERCENT));
+            }
+            if (used > SessionMemory.percent(budget, rank.start) && excess > 0) {
+                return largest(
+                        entry.getValue().values(), Math.min(excess, SessionMemory.percent(budget, BATCH_PERCENT)));
+            }
+        }
+        return List.of();
+    }
+
+    private static List<Endpoint> largest(Collection<Owner> candidates, long excess) {
+        PriorityQueue<Owner> owners = new PriorityQueue<>(
+                Comparator.comparingLong((Owner owner) -> owner.bytes).reversed());
+        owners.addAll(candidates);
+        List<Endpoint> victims = new ArrayList<>();
+        long freed = 0;
+        while (freed < excess && !owners.isEmpty()) {
+            Owner owner = owners.remove();
+            Candidate victim = owner.largestFirst.remove();
+            victims.add(victim.endpoint());
+            freed += victim.bytes();
+            owner.bytes -= victim.bytes();
+            if (!owner.largestFirst.isEmpty()) {
+                owners.add(owner);
+            }
+        }
+        return victims;
+    }
+
+    private static Rank rank(Endpoint endpoint, long bytes) {
+        boolean large = bytes > MemoryLimits.SMALL_BACKLOG_BYTES;
+        boolean stalled = endpoint.memory().isStalled();
+        if (endpoint.priority() != Priority.ANONYMOUS) {
+            return large && stalled ? Rank.STALLED_ACCOUNT : Rank.OTHER_ACCOUNT;
+        }
+        if (!stalled) {
+            return large ? Rank.LARGE_ANONYMOUS : Rank.OTHER_ANONYMOUS;
+        }
+        if (!large) {
+            return Rank.SMALL_STALLED_ANONYMOUS;
+        }
+        return endpoint.isConnected() ? Rank.STALLED_ANONYMOUS : Rank.DETACHED_ANONYMOUS;
+    }
+
+    /** An anonymous user gets a new name with each login, so the IPv4 address or IPv6 network identifies the owner. */
+    private static Object owner(Endpoint endpoint) {
+        InetAddress address = endpoint.priority() == Priority.ANONYMOUS
+                ? endpoint.stream().peer().getAddress()
+                : null;
+        if (address == null) {
+            return endpoint.address().bare();
+        }
+        byte[] bytes = address.getAddress();
+        return HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, IPV6_NETWORK_BYTES));
+    }
+}

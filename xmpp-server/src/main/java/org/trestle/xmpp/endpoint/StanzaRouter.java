@@ -1,0 +1,24 @@
+package org.trestle.xmpp.endpoint;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** The interface through which endpoints route stanzas. The route package implements it. */
+public interface StanzaRouter {
+
+    /**
+     * Routes a stanza.
+     *
+     * @param stanza a stanza with {@code to} and {@code from}; the caller has verified that the sender may use this
+     *     {@code from}
+     * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
+     */
+    void route(Stanza stanza, @Nullable StanzaSource source);
+
+    /**
+     * Keeps a message until this node is serving again, and then routes it. Returns false if it cannot be kept.
+     * Thread-safe.
+     */
+    boolean routeWhenServing(Message message);
+}

@@ -1,0 +1,62 @@
+package org.trestle.xmpp.policy;
+
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableException;
+
+/** The nodes that are being drained. Each has a replicated row with the start time of its drain. Thread-safe. */
+public final class DrainingNodes {
+    private static final String TABLE = "draining";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    private final Tables tables;
+
+    public DrainingNodes(Tables tables) {
+        this.tables = tables;
+    }
+
+    public boolean contains(NodeId node) {
+        return tables.get(TABLE, node.value()) != null;
+    }
+
+    /** Returns each draining node with the time at which it stopped accepting connections. */
+    public Map<NodeId, Instant> all() {
+        Map<NodeId, Instant> all = new TreeMap<>();
+        for (Row row : tables.rows(TABLE)) {
+            all.put(new NodeId(row.key()), since(row));
+        }
+        return all;
+    }
+
+    private static Instant since(Row row) {
+        try {
+            return FORMAT.read(row.value(), in -> Instant.ofEpochSecond(in.readLong()));
+        } catch (UnreadableException newer) {
+            return Instant.EPOCH; // The row's existence still shows that the node is draining.
+        }
+    }
+
+    public CompletionStage<Void> add(NodeId node, Instant since) {
+        byte[] row = FORMAT.write(out -> out.writeLong(since.getEpochSecond()));
+        return commit(Change.of().put(TABLE, node.value(), row));
+    }
+
+    /** Ends the drain of a node. Completes immediately if the node is not draining. */
+    public CompletionStage<Void> remove(NodeId node) {
+        return contains(node)
+                ? commit(Change.of().delete(TABLE, node.value()))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private CompletionStage<Void> commit(Change.Builder change) {
+        return tables.commit(change.build()).thenApply(outcome -> null);
+    }
+}

@@ -1,0 +1,25 @@
+package org.trestle.xmpp.policy;
+
+import org.trestle.cluster.budget.NodeMemory;
+
+/**
+ * The node-wide memory limits of sessions and routing, in bytes.
+ *
+ * @param sessions heap for the stanzas and the state that sessions and components hold
+ * @param output direct memory for output that peers have not read
+ * @param replicas heap for the replicas of other nodes' sessions
+ * @param routing heap for stanzas between their sender and the event loop of their recipient
+ * @param presence heap for the record of which recipient has seen which sender's presence
+ */
+public record MemoryLimits(long sessions, long output, long replicas, long routing, long presence) {
+    /** The limits that follow from the memory of this JVM. */
+    public static final MemoryLimits DEFAULT = new MemoryLimits(
+            NodeMemory.heapPercent(8),
+            NodeMemory.directPercent(18),
+            NodeMemory.heapPercent(5),
+            NodeMemory.heapPercent(3),
+            NodeMemory.heapPercent(3));
+
+    /** A queue of at most this size is normal for a healthy peer, and is admitted to the reserved part of a budget. */
+    public static final int SMALL_BACKLOG_BYTES = 64 * 1024;
+}

@@ -1,0 +1,66 @@
+package org.trestle.xmpp.policy;
+
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** Decides how far the owner of an address is trusted with node-wide budgets. Every node gives the same answer. Thread-safe. */
+public final class PeerPriorities {
+    private final Accounts accounts;
+    private final Predicate<String> isLocalDomain;
+    private final Predicate<String> isComponent;
+    private final Predicate<BareJid> isInfrastructure;
+
+    /**
+     * @param isComponent whether a domain belongs to a call bridge
+     * @param isInfrastructure whether an account belongs to a program that calls depend on, such as the Jitsi focus
+     */
+    public PeerPriorities(
+            Accounts accounts,
+            Predicate<String> isLocalDomain,
+            Predicate<String> isComponent,
+            Predicate<BareJid> isInfrastructure) {
+        this.accounts = accounts;
+        this.isLocalDomain = isLocalDomain;
+        this.isComponent = isComponent;
+        this.isInfrastructure = isInfrastructure;
+    }
+
+    /**
+     * Returns the priority of an address. This reads replicated tables, so prefer {@code Endpoint.priority} on the message path.
+     * An address in a room has the lowest priority, because anybody may be behind it.
+     */
+    public Priority of(Jid address) {
+        if (!isLocalDomain.test(address.domain())) {
+            return isComponent.test(address.domain()) ? Priority.RESERVED : Priority.ANONYMOUS;
+        }
+        if (!(address.bare() instanceof BareJid account)) {
+            return Priority.RESERVED; // The server itself.
+        }
+        String name = account.toString();
+        if (accounts.isAnonymous(name) || accounts.status(name).expiry() != null) {
+            return Priority.ANONYMOUS;
+        }
+        return isInfrastructure.test(account) ? Priority.RESERVED : Priority.ACCOUNT;
+    }
+
+    /**
+     * Returns the priority of a stanza that is routed without a source, or null if it is the server's own. A user's message is routed
+     * in this way when a room passes it on, or when its first recipient has gone.
+     */
+    public @Nullable Priority ofUnknownSender(Stanza stanza) {
+        Jid from = stanza.from();
+        if (!(stanza instanceof Message) || from == null) {
+            return null;
+        }
+        if (stanza.isError()) {
+            return Priority.RESERVED;
+        }
+        return from.local() == null ? null : of(from);
+    }
+}

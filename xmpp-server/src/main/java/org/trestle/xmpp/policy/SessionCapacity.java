@@ -1,0 +1,37 @@
+package org.trestle.xmpp.policy;
+
+import org.trestle.cluster.budget.NodeMemory;
+
+/**
+ * How many client sessions a node admits.
+ *
+ * @param sessions sessions of this node, whether connected or waiting to be resumed
+ * @param anonymousPerAddress anonymous and guest sessions of one IPv4 address or IPv6 /64 network
+ * @param concurrentClaims bindings and resumptions that may wait for the replicated log before new bindings queue
+ */
+public record SessionCapacity(int sessions, int anonymousPerAddress, int concurrentClaims) {
+    /** The heap of a resumable session with TLS (8 KiB as measured), and the part of its queue that no other budget counts. */
+    private static final int HEAP_BYTES_PER_SESSION = 10 << 10;
+
+    /** The memory outside the heap that the TLS engine of an idle connection uses. */
+    private static final int DIRECT_BYTES_PER_SESSION = 10 << 10;
+
+    /** Above this heap size the budget of the replicated state has stopped growing, which leaves more for sessions. */
+    private static final long LARGE_HEAP_BYTES = 2L << 30;
+
+    public static final SessionCapacity DEFAULT = ofThisNode(1000);
+
+    public SessionCapacity {
+        if (sessions < 1 || anonymousPerAddress < 1 || concurrentClaims < 1) {
+            throw new IllegalArgumentException("the capacity for sessions must be at least 1");
+        }
+    }
+
+    /** Derives the capacity from the memory of this JVM. One address never gets more than a quarter of it. */
+    public static SessionCapacity ofThisNode(int anonymousPerAddress) {
+        long heap = NodeMemory.heapPercent(22) + Math.max(0, NodeMemory.heapPercent(100) - LARGE_HEAP_BYTES) / 8;
+        int sessions =
+                (int) Math.min(heap / HEAP_BYTES_PER_SESSION, NodeMemory.directPercent(25) / DIRECT_BYTES_PER_SESSION);
+        return new SessionCapacity(sessions, Math.min(anonymousPerAddress, sessions / 4), 256);
+    }
+}

@@ -1,0 +1,134 @@
+package org.trestle.xmpp.route.bus;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.concurrent.EventExecutor;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Sends routing frames to other nodes. All frames of one stream are sent from its event loop, which preserves their
+ * order.
+ */
+public final class BusLink {
+
+    /** The holder that pauses a source whose stanzas go over a congested link. */
+    private record Congestion(NodeId node) {}
+
+    /** An anonymous sender's IQ of up to this size is admitted like an account's, which keeps the signaling of calls going. */
+    private static final int SMALL_STANZA_BYTES = 8 * 1024;
+
+    private final NodeBus bus;
+    private final LocalDomains domains;
+    private final RouteMeters meters;
+
+    public BusLink(NodeBus bus, LocalDomains domains, RouteMeters meters) {
+        this.bus = bus;
+        this.domains = domains;
+        this.meters = meters;
+    }
+
+    /**
+     * Sends a stanza to a node, and returns false if the node is unreachable. A stanza for a session is buffered while
+     * the link is briefly down. A stanza for a component is not, because another connection of the component may be
+     * able to take it immediately.
+     */
+    public boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        if (!admits(node, envelope)) {
+            return false;
+        }
+        Stanza stanza = envelope.stanza();
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, routed(recipient, endpoint, envelope));
+        Jid to = stanza.to();
+        boolean isForSession = to != null && domains.test(to.domain());
+        return sent(node, envelope, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
+    }
+
+    /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
+    public boolean admits(NodeId node, Envelope envelope) {
+        int size = envelope.stanza().footprint();
+        Priority sender = envelope.priority();
+        boolean signaling =
+                sender == Priority.ANONYMOUS && size <= SMALL_STANZA_BYTES && envelope.stanza() instanceof Iq;
+        return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
+    }
+
+    private static Frame.RoutedStanza routed(RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        String session =
+                envelope.stanza() instanceof Presence || envelope.sequenceNumber() != 0 ? envelope.session() : "";
+        return new Frame.RoutedStanza(
+                recipient,
+                envelope.hops(),
+                endpoint,
+                session,
+                envelope.sequenceNumber(),
+                envelope.stanza(),
+                envelope.source() == null ? null : envelope.priority());
+    }
+
+    private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult verdict) {
+        if (verdict == NodeBus.SendResult.UNREACHABLE) {
+            return false;
+        }
+        meters.count(envelope.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
+        StanzaSource source = envelope.source();
+        if (verdict == NodeBus.SendResult.CONGESTED && source != null) {
+            Congestion congestion = new Congestion(node);
+            source.hold(congestion);
+            bus.onWritable(node, () -> source.release(congestion));
+        }
+        return true;
+    }
+
+    /** Returns the event loop that writes the frames sent by the calling thread. */
+    public EventExecutor loop() {
+        return bus.loop();
+    }
+
+    /**
+     * Sends a stanza that {@code ComponentResendQueue} tracks to a component connection. It is buffered while the link is
+     * down.
+     */
+    public boolean send(Attachment to, Envelope envelope, long queueId, int number) {
+        Frame.RoutedStanza routed = routed(RecipientMode.ONLY, to.connection(), envelope);
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, routed));
+        return sent(to.node(), envelope, bus.sendOrQueue(to.node(), frame));
+    }
+
+    /** Sends delivery receipts and flushes the link. */
+    void sendReceipts(NodeId node, Frame.Receipts receipts) {
+        bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, receipts));
+        bus.flush(node);
+    }
+
+    /** Sends a control frame, which is buffered while the link is down. */
+    public void sendControl(NodeId node, ByteBuf frame) {
+        bus.sendOrQueue(node, frame);
+    }
+
+    /** Stores a stanza in the bus, which passes it to {@code ReturnedStanzaHandler} when this node is serving. */
+    public boolean keepUntilServing(Frame.RoutedStanza routed) {
+        return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, routed));
+    }
+
+    /**
+     * Sends a flow control frame. Losing one is harmless: a paused sender resumes after a timeout (see
+     * {@code Endpoint}), and a sender that was not paused is asked again.
+     */
+    void flow(NodeId node, Frame.FlowControl flow) {
+        bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));
+    }
+
+    public void seen(NodeId node, Frame.PresenceSeen seen) {
+        bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, seen));
+    }
+}

@@ -1,0 +1,74 @@
+package org.trestle.xmpp.route.bus;
+
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.api.NodeId;
+
+/**
+ * Sends delivery receipts to other nodes for their stanzas that were written to components on this node. Each event
+ * loop batches its own receipts.
+ */
+public final class ComponentReceipts {
+    /**
+     * The minimum interval between receipts of one event loop. Without it, a busy component would cost a packet for
+     * every few stanzas.
+     */
+    private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final class Pending {
+        final Map<NodeId, Map<Long, Integer>> numbersByQueue = new HashMap<>();
+        long last = System.nanoTime() - MIN_INTERVAL_NANOS;
+        boolean scheduled;
+    }
+
+    private final BusLink link;
+    private final FastThreadLocal<Pending> pending = new FastThreadLocal<>() {
+        @Override
+        protected Pending initialValue() {
+            return new Pending();
+        }
+    };
+
+    public ComponentReceipts(BusLink link) {
+        this.link = link;
+    }
+
+    /** Records that all stanzas up to this number in a node's queue were written to the socket. */
+    void written(NodeId node, long queueId, int number) {
+        pending.get()
+                .numbersByQueue
+                .computeIfAbsent(node, known -> new HashMap<>())
+                .merge(queueId, number, Math::max);
+    }
+
+    /**
+     * Sends the pending receipts as soon as the minimum interval allows. If this node fails first, those stanzas are
+     * delivered twice.
+     */
+    public void send() {
+        Pending now = pending.get();
+        if (now.numbersByQueue.isEmpty() || now.scheduled) {
+            return;
+        }
+        long wait = now.last + MIN_INTERVAL_NANOS - System.nanoTime();
+        if (wait <= 0) {
+            sendNow();
+        } else {
+            now.scheduled = true;
+            link.loop().schedule(this::sendNow, wait, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    public void sendNow() {
+        Pending now = pending.get();
+        now.scheduled = false;
+        if (!now.numbersByQueue.isEmpty()) {
+            now.last = System.nanoTime();
+            now.numbersByQueue.forEach(
+                    (node, numbersByQueue) -> link.sendReceipts(node, new Frame.Receipts(numbersByQueue)));
+            now.numbersByQueue.clear();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package org.trestle.xmpp.route.bus;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * A stanza with its routing metadata, while this node routes it.
+ *
+ * @param source the sender to pause if the recipient is slow; null for the server's own stanzas
+ * @param hops how often it was received from another node or rerouted
+ * @param session the sender's session ID, or empty if it has none
+ * @param sequenceNumber the sender's sequence number, or 0 if duplicates are not filtered
+ */
+public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
+    /** A stanza with more hops than this is not forwarded again. */
+    public static final int MAX_HOPS = 3;
+
+    public Envelope(Stanza stanza, @Nullable StanzaSource source, int hops) {
+        this(stanza, source, hops, PresenceOrigin.session(source), 0);
+    }
+
+    /** Wraps a stanza that has just been received from its sender. */
+    public static Envelope of(Stanza stanza, @Nullable StanzaSource source) {
+        if (stanza instanceof Presence || !(source instanceof Endpoint endpoint) || endpoint.sequenceNumber() == 0) {
+            return new Envelope(stanza, source, 0);
+        }
+        return new Envelope(stanza, source, 0, endpoint.sequenceId(), endpoint.sequenceNumber());
+    }
+
+    /** Returns the priority with which the stanza is queued. One without a source is the server's own, or was accepted earlier. */
+    public Priority priority() {
+        return source == null ? Priority.RESERVED : source.priority();
+    }
+
+    /** Returns the {@code to} address, which every routed stanza has. */
+    public Jid recipient() {
+        return recipient(stanza);
+    }
+
+    public static Jid recipient(Stanza stanza) {
+        Jid to = stanza.to();
+        if (to == null) {
+            throw new IllegalArgumentException("a routed stanza must have a recipient");
+        }
+        return to;
+    }
+
+    /** Returns this stanza with its hop count incremented. */
+    public Envelope nextHop() {
+        return new Envelope(stanza, source, hops + 1, session, sequenceNumber);
+    }
+
+    /** Returns another stanza with the same routing metadata. */
+    public Envelope with(Stanza other) {
+        return new Envelope(other, source, hops, session, sequenceNumber);
+    }
+
+    /**
+     * Returns the stanza from the session's full JID, so that an error reaches that session even if the stanza, such as
+     * a subscription, is sent from the bare JID.
+     */
+    public Stanza asSent() {
+        return source instanceof ClientSession session ? stanza.withFrom(session.address()) : stanza;
+    }
+}

@@ -1,0 +1,67 @@
+package org.trestle.xmpp.route.bus;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** The routing frames that nodes exchange on the bus. */
+public sealed interface Frame {
+
+    /**
+     * A routed stanza.
+     *
+     * @param hops how often it has already been forwarded or rerouted
+     * @param endpoint the session or connection that it is for; null with {@link RecipientMode#ADDRESS}
+     * @param session the sender's session ID, for presence and numbered stanzas; otherwise empty
+     * @param number the sender's sequence number for duplicate detection, or 0 if there is none
+     * @param sender the priority of the original sender; null for the server's own stanzas and in frames of earlier
+     *     releases
+     */
+    record RoutedStanza(
+            RecipientMode recipient,
+            int hops,
+            @Nullable String endpoint,
+            String session,
+            int number,
+            Stanza stanza,
+            @Nullable Priority sender)
+            implements Frame {
+        public RoutedStanza(
+                RecipientMode recipient,
+                int hops,
+                @Nullable String endpoint,
+                String session,
+                int number,
+                Stanza stanza) {
+            this(recipient, hops, endpoint, session, number, stanza, null);
+        }
+    }
+
+    /**
+     * A stanza for one component connection, for which the sending node wants a delivery receipt.
+     *
+     * @param queueId the ID of its queue in the sender's {@code ComponentResendQueue}
+     * @param number its position in that queue, starting at 1
+     */
+    record Tracked(long queueId, int number, RoutedStanza routed) implements Frame {}
+
+    /** Delivery receipts: for each queue ID, the highest number that was written to the component's socket. */
+    record Receipts(Map<Long, Integer> numbersByQueue) implements Frame {}
+
+    /** A component connection has closed. Stanzas without an earlier {@link Receipts} receipt were not delivered. */
+    record ConnectionClosed(String connection) implements Frame {}
+
+    /** A component has lost a connection and may reconnect. */
+    record ComponentDisconnected(String domain) implements Frame {}
+
+    /** Pauses ({@code on} is false) or resumes reading from {@code source}, on behalf of {@code holder}. */
+    record FlowControl(boolean on, Jid source, String holder) implements Frame {}
+
+    /**
+     * The component address {@code to} was sent available or unavailable presence of {@code from}. Sent to the nodes
+     * with other connections of that component.
+     */
+    record PresenceSeen(boolean available, PresenceOrigin from, Jid to) implements Frame {}
+}

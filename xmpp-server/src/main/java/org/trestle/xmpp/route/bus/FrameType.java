@@ -1,0 +1,31 @@
+package org.trestle.xmpp.route.bus;
+
+import io.netty.buffer.ByteBuf;
+
+/** The first byte of each frame on the node bus. The values are part of the protocol between nodes. */
+public final class FrameType {
+    // Routing frames, which FrameCodec encodes.
+    static final int STANZA = 0x10;
+    static final int PAUSE = 0x11;
+    static final int RESUME = 0x12;
+    static final int PRESENCE_AVAILABLE = 0x13;
+    static final int PRESENCE_UNAVAILABLE = 0x14;
+    static final int TRACKED = 0x15;
+    static final int RECEIPTS = 0x16;
+    static final int CONNECTION_CLOSED = 0x17;
+    static final int COMPONENT_DISCONNECTED = 0x18;
+
+    /** A batch of session replication records. */
+    public static final int REPLICATION = 0x20;
+
+    private FrameType() {}
+
+    public static boolean isReplication(ByteBuf frame) {
+        return of(frame) == REPLICATION;
+    }
+
+    /** Returns the type of a frame without consuming it, or 0 if the frame is empty. */
+    public static int of(ByteBuf frame) {
+        return frame.isReadable() ? frame.getByte(frame.readerIndex()) : 0;
+    }
+}

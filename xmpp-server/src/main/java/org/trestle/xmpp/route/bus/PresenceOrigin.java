@@ -1,0 +1,26 @@
+package org.trestle.xmpp.route.bus;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+
+/**
+ * The sender of a presence. Successive sessions of one full JID are different senders.
+ *
+ * @param session the session ID; empty for components and if it is unknown
+ */
+public record PresenceOrigin(Jid jid, String session) {
+
+    public static PresenceOrigin of(Jid jid, @Nullable StanzaSource source) {
+        return new PresenceOrigin(jid, session(source));
+    }
+
+    /** Returns the session ID of a source, or an empty string if it has none. */
+    static String session(@Nullable StanzaSource source) {
+        if (source instanceof ClientSession session) {
+            return session.id();
+        }
+        return source instanceof RemoteSource remote ? remote.session() : "";
+    }
+}

@@ -1,0 +1,17 @@
+package org.trestle.xmpp.route.bus;
+
+/** How a routed stanza selects its recipient, in addition to its address. */
+public enum RecipientMode {
+    /** Whichever endpoint has the address when the stanza arrives. */
+    ADDRESS,
+    /** One specific endpoint, as the only recipient. If it has gone, the stanza is routed again by its address. */
+    ONLY,
+    /** One of several endpoints that each get a copy. If it has gone, the copy is dropped. */
+    EACH;
+
+    private static final RecipientMode[] ALL = values();
+
+    static RecipientMode of(int ordinal) {
+        return ALL[ordinal];
+    }
+}

@@ -1,0 +1,113 @@
+package org.trestle.xmpp.route.component;
+
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+
+/**
+ * Selects the connection of a component (XEP-0114) that gets a stanza: the newest reachable one. Called on any event
+ * loop.
+ */
+final class ComponentConnectionSelector {
+    private final Directory directory;
+    private final StanzaDispatcher delivery;
+    private final StanzaBouncer bounces;
+    private final ComponentReconnectBuffer reconnectBuffer;
+    private final Endpoints endpoints;
+    private final ComponentResendQueue resendQueue;
+    private final BooleanSupplier receiptsEnabled;
+
+    /** @param receiptsEnabled whether other nodes send delivery receipts for components */
+    ComponentConnectionSelector(
+            Directory directory,
+            StanzaDispatcher delivery,
+            StanzaBouncer bounces,
+            ComponentReconnectBuffer reconnectBuffer,
+            Endpoints endpoints,
+            ComponentResendQueue resendQueue,
+            BooleanSupplier receiptsEnabled) {
+        this.resendQueue = resendQueue;
+        this.receiptsEnabled = receiptsEnabled;
+        this.directory = directory;
+        this.delivery = delivery;
+        this.bounces = bounces;
+        this.reconnectBuffer = reconnectBuffer;
+        this.endpoints = endpoints;
+    }
+
+    /**
+     * Routes a stanza to a component. Runs on the sender's event loop.
+     *
+     * @param excludedConnection a connection that was found to be closed, although the directory may still list it
+     */
+    void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
+        if (reconnectBuffer.appendIfBuffering(domain, envelope)) {
+            return;
+        }
+        Attachment active = directory.active(domain);
+        if (resendQueue.hasUnconfirmedElsewhere(domain, active)) {
+            if (reconnectBuffer.block(domain, envelope)) {
+                resendQueue.await(domain);
+            } else {
+                bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+            }
+        } else if (active == null) {
+            routeWithoutConnection(domain, envelope);
+        } else if (active.connection().equals(excludedConnection) || !sendTo(active, RecipientMode.ADDRESS, envelope)) {
+            routeToStandby(domain, envelope, excludedConnection == null ? active.connection() : excludedConnection);
+        }
+    }
+
+    private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope envelope) {
+        boolean isTracked = receiptsEnabled.getAsBoolean()
+                && !delivery.isHere(connection.node())
+                && envelope.hops() <= Envelope.MAX_HOPS;
+        if (!isTracked) {
+            return delivery.to(connection.node(), connection.connection(), recipient, envelope);
+        }
+        ComponentResendQueue.Outcome outcome = resendQueue.send(connection, envelope);
+        if (outcome == ComponentResendQueue.Outcome.REFUSED) {
+            bounces.bounce(envelope.asSent(), StanzaBouncer.SLOW);
+        }
+        return outcome != ComponentResendQueue.Outcome.UNREACHABLE;
+    }
+
+    /**
+     * Handles a stanza for a component without a directory entry. A connection that is being drained gets stanzas until
+     * its stream ends; after that they are buffered until the component reconnects.
+     */
+    private void routeWithoutConnection(String domain, Envelope envelope) {
+        Endpoint leaving = reconnectBuffer.isReconnecting(domain)
+                ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
+                : null;
+        boolean delivered = leaving != null && delivery.deliverLocally(leaving, RecipientMode.ONLY, envelope);
+        if (!delivered && !reconnectBuffer.buffer(domain, envelope)) {
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        }
+    }
+
+    /** Falls back to an older connection when a newer one is gone. */
+    private void routeToStandby(String domain, Envelope envelope, String gone) {
+        long below = Long.MAX_VALUE;
+        for (Attachment attachment : directory.attachments(domain)) {
+            if (attachment.connection().equals(gone)) {
+                below = attachment.index();
+            }
+        }
+        for (Attachment attachment : directory.attachments(domain)) {
+            if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, envelope)) {
+                return;
+            }
+        }
+        if (!reconnectBuffer.buffer(domain, envelope)) {
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package org.trestle.xmpp.route.component;
+
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.policy.DrainingNodes;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.RouteMeters;
+
+/**
+ * Buffers stanzas for a component that has no connection but is expected to reconnect shortly, because a draining node
+ * has redirected it or it has lost its last connection unexpectedly. Each event loop has its own queue per component,
+ * which preserves the order.
+ */
+final class ComponentReconnectBuffer implements Directory.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(ComponentReconnectBuffer.class);
+    private static final int RECONNECT_TIMEOUT_SECONDS = 10;
+    /** The buffer limit per event loop and component. Further stanzas are bounced. */
+    private static final long MAX_QUEUE_BYTES = 8 << 20;
+
+    private final Directory directory;
+    private final DrainingNodes draining;
+    private final Supplier<EventExecutor> loop;
+    private final Consumer<Envelope> router;
+    private final SessionMemory memory;
+    private final RouteMeters meters;
+    /** The components that are expected to reconnect, with the seconds left to do so. */
+    private final Map<String, Integer> reconnecting = new ConcurrentHashMap<>();
+
+    private final Map<Lane, Queued> queues = new ConcurrentHashMap<>();
+    /** For each component, the number of stanzas bounced since the last log message. */
+    private final Map<String, Integer> bouncedCounts = new ConcurrentHashMap<>();
+
+    private record Lane(String domain, EventExecutor loop) {}
+
+    private static final class Queued {
+        final List<Envelope> all = new ArrayList<>();
+        long bytes;
+        /** Whether the queue waits for older unconfirmed stanzas, even if the component is connected. */
+        boolean isBlocked;
+    }
+
+    /**
+     * @param loop returns the event loop of the calling thread
+     * @param router routes a released stanza again
+     */
+    ComponentReconnectBuffer(
+            Directory directory,
+            DrainingNodes draining,
+            Supplier<EventExecutor> loop,
+            Consumer<Envelope> router,
+            SessionMemory memory,
+            RouteMeters meters) {
+        this.memory = memory;
+        this.directory = directory;
+        this.draining = draining;
+        this.loop = loop;
+        this.router = router;
+        this.meters = meters;
+    }
+
+    boolean isReconnecting(String domain) {
+        return !reconnecting.isEmpty() && reconnecting.containsKey(domain);
+    }
+
+    /** Starts waiting for a component that has lost a connection. Thread-safe. */
+    void expectReconnect(String domain) {
+        reconnecting.put(domain, RECONNECT_TIMEOUT_SECONDS);
+    }
+
+    /** Queues a stanza behind already buffered ones. Returns false if there are none, or there is no room. */
+    boolean appendIfBuffering(String domain, Envelope envelope) {
+        return !queues.isEmpty() && queues.containsKey(new Lane(domain, loop.get())) && buffer(domain, envelope);
+    }
+
+    /**
+     * Buffers a stanza for a disconnected component. Returns false if the component is not expected to reconnect, or
+     * there is no room.
+     */
+    boolean buffer(String domain, Envelope envelope) {
+        EventExecutor here = loop.get();
+        Lane lane = new Lane(domain, here);
+        if (!here.inEventLoop() || !(isReconnecting(domain) || queues.containsKey(lane))) {
+            return false;
+        }
+        Queued waiting = queues.computeIfAbsent(lane, known -> new Queued());
+        if (!add(domain, waiting, envelope)) {
+            return false;
+        }
+        if (!isReconnecting(domain) && !waiting.isBlocked) {
+            release(lane, false); // The component reconnected after the check above.
+        }
+        return true;
+    }
+
+    /**
+     * Buffers a stanza until it is {@linkplain #drain drained}, and returns false if there is no room. Must be called
+     * on an event loop.
+     */
+    boolean block(String domain, Envelope envelope) {
+        Queued waiting = queues.computeIfAbsent(new Lane(domain, loop.get()), known -> new Queued());
+        waiting.isBlocked = true;
+        return add(domain, waiting, envelope);
+    }
+
+    /** Removes and returns the stanzas that this event loop has buffered for the component. */
+    List<Envelope> drain(String domain) {
+        Queued waiting = queues.isEmpty() ? null : remove(new Lane(domain, loop.get()));
+        return waiting == null ? List.of() : waiting.all;
+    }
+
+    private @Nullable Queued remove(Lane lane) {
+        Queued waiting = queues.remove(lane);
+        if (waiting != null) {
+            memory.routing().release(waiting.bytes);
+        }
+        return waiting;
+    }
+
+    private boolean add(String domain, Queued waiting, Envelope envelope) {
+        int size = envelope.stanza().footprint();
+        if (!memory.tryAcquireRouting(size, envelope.priority(), waiting.bytes, MAX_QUEUE_BYTES)) {
+            recordBounced(domain, 1);
+            return false;
+        }
+        waiting.bytes += size;
+        waiting.all.add(envelope);
+        return true;
+    }
+
+    @Override
+    public void detached(Attachment attachment, Directory.Cause cause) {
+        boolean isExpected = cause != Directory.Cause.CLOSED || draining.contains(attachment.node());
+        if (isExpected && directory.active(attachment.domain()) == null) {
+            expectReconnect(attachment.domain());
+        }
+    }
+
+    @Override
+    public void attached(Attachment attachment) {
+        if (!reconnecting.isEmpty() && reconnecting.remove(attachment.domain()) != null) {
+            release(attachment.domain(), false);
+        }
+    }
+
+    /** Stops waiting for components that have not reconnected in time. Called about once a second. */
+    void tick() {
+        for (String domain : List.copyOf(bouncedCounts.keySet())) {
+            Integer count = bouncedCounts.remove(domain);
+            if (count != null) {
+                LOG.warn(
+                        "component={} has had no connection for {} s: {} stanzas for it were returned to "
+                                + "their senders; a second connection to another node would prevent this",
+                        domain,
+                        RECONNECT_TIMEOUT_SECONDS,
+                        count);
+            }
+        }
+        for (String domain : reconnecting.keySet()) {
+            if (reconnecting.computeIfPresent(domain, (one, left) -> left > 1 ? left - 1 : null) == null) {
+                release(domain, true);
+            }
+        }
+    }
+
+    private void recordBounced(String domain, int count) {
+        bouncedCounts.merge(domain, count, Integer::sum);
+        meters.noComponent(count);
+    }
+
+    private void release(String domain, boolean late) {
+        for (Lane lane : queues.keySet()) {
+            if (lane.domain().equals(domain)) {
+                release(lane, late);
+            }
+        }
+    }
+
+    private void release(Lane lane, boolean late) {
+        try {
+            lane.loop().execute(() -> {
+                Queued waiting = remove(lane);
+                if (waiting != null) {
+                    if (late && directory.active(lane.domain()) == null) {
+                        recordBounced(lane.domain(), waiting.all.size());
+                    }
+                    waiting.all.forEach(router);
+                }
+            });
+        } catch (RejectedExecutionException stopped) {
+            remove(lane);
+        }
+    }
+}

@@ -1,0 +1,282 @@
+package org.trestle.xmpp.route.component;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+
+/**
+ * Keeps the stanzas sent to component connections on other nodes until those nodes confirm the write to the component's
+ * socket. If a connection is lost first, its unconfirmed stanzas are resent in order to the next connection, and newer
+ * stanzas wait behind them.
+ */
+final class ComponentResendQueue {
+    /** After this many seconds without a receipt, the outcome of a stanza is considered unknown. */
+    private static final int RECEIPT_TIMEOUT_SECONDS = 10;
+
+    /** The limit of the unconfirmed stanzas of one event loop for one connection. */
+    private static final long MAX_UNCONFIRMED_BYTES = 32 << 20;
+
+    /** Routes a stanza again, avoiding the connection {@code excludedConnection}. */
+    interface Rerouter {
+        void route(String domain, Envelope envelope, @Nullable String excludedConnection);
+    }
+
+    /**
+     * The stanzas that one event loop has sent to one connection. Confined to that loop, except for the fields that
+     * receipts and the timer update.
+     */
+    private static final class ConnectionQueue {
+        final long id;
+        final EventExecutor loop;
+        final Attachment to;
+        final Budget budget;
+        /** The stanzas without a receipt, oldest first. */
+        final Deque<Envelope> unconfirmed = new ArrayDeque<>();
+
+        long unconfirmedBytes;
+
+        /** The number of confirmed stanzas that were removed from the queue. */
+        int settled;
+
+        volatile int written;
+        /** Whether newer stanzas are blocked until this queue is empty. */
+        volatile boolean awaited;
+
+        int seconds;
+
+        ConnectionQueue(long id, EventExecutor loop, Attachment to, Budget budget) {
+            this.budget = budget;
+            this.id = id;
+            this.loop = loop;
+            this.to = to;
+        }
+
+        boolean isSettled() {
+            for (int last = written; settled - last < 0; settled++) {
+                release(unconfirmed.remove().stanza().footprint());
+            }
+            return unconfirmed.isEmpty();
+        }
+
+        void release(long bytes) {
+            unconfirmedBytes -= bytes;
+            budget.release(bytes);
+        }
+    }
+
+    private final Directory directory;
+    private final BusLink link;
+    private final ComponentReconnectBuffer reconnectBuffer;
+    private final SessionMemory memory;
+    private final Rerouter rerouter;
+    private final Consumer<Envelope> unknown;
+    private final Map<Long, ConnectionQueue> queues = new ConcurrentHashMap<>();
+    /** A random value that distinguishes this process's queue IDs from those of earlier processes on this node. */
+    private final int processId = ThreadLocalRandom.current().nextInt();
+
+    private final AtomicInteger last = new AtomicInteger();
+    private volatile boolean fenced;
+
+    /** The current queue for each component domain, per event loop. */
+    private final FastThreadLocal<Map<String, ConnectionQueue>> currentQueues = new FastThreadLocal<>() {
+        @Override
+        protected Map<String, ConnectionQueue> initialValue() {
+            return new HashMap<>();
+        }
+    };
+
+    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
+    ComponentResendQueue(
+            Directory directory,
+            BusLink link,
+            ComponentReconnectBuffer reconnectBuffer,
+            SessionMemory memory,
+            Rerouter rerouter,
+            Consumer<Envelope> unknown) {
+        this.memory = memory;
+        this.reconnectBuffer = reconnectBuffer;
+        this.directory = directory;
+        this.link = link;
+        this.rerouter = rerouter;
+        this.unknown = unknown;
+    }
+
+    /** Returns whether this process created the queue, and is therefore responsible for its stanzas. */
+    boolean isOwn(long queue) {
+        return (int) (queue >> Integer.SIZE) == processId;
+    }
+
+    /**
+     * Returns whether this event loop has unconfirmed stanzas for a connection other than the active one. They may have
+     * to be resent, so newer stanzas must wait.
+     */
+    boolean hasUnconfirmedElsewhere(String domain, @Nullable Attachment active) {
+        ConnectionQueue queue = currentQueues.get().get(domain);
+        return queue != null
+                && (active == null || !active.connection().equals(queue.to.connection()))
+                && !queue.isSettled();
+    }
+
+    /** Releases the blocked stanzas as soon as {@link #hasUnconfirmedElsewhere} is false. */
+    void await(String domain) {
+        ConnectionQueue queue = currentQueues.get().get(domain);
+        if (queue != null) {
+            queue.awaited = true;
+            unblockIfSettled(queue); // The receipt may already have arrived.
+        }
+    }
+
+    /** The outcome of {@link #send}. */
+    enum Outcome {
+        SENT,
+        /** The sender's priority has no room. Another connection of the component must not get the stanza instead. */
+        REFUSED,
+        /** The bus has not accepted the stanza. */
+        UNREACHABLE
+    }
+
+    /** Sends a stanza to a connection on another node. */
+    Outcome send(Attachment to, Envelope envelope) {
+        ConnectionQueue queue = currentQueues.get().get(to.domain());
+        if (queue == null || !queue.to.connection().equals(to.connection())) {
+            queue = new ConnectionQueue(
+                    (long) processId << Integer.SIZE | last.incrementAndGet(), link.loop(), to, memory.routing());
+            currentQueues.get().put(to.domain(), queue);
+            queues.put(queue.id, queue);
+        }
+        queue.isSettled();
+        int size = envelope.stanza().footprint();
+        if (!link.admits(to.node(), envelope)
+                || !memory.tryAcquireRouting(
+                        size, envelope.priority(), queue.unconfirmedBytes, MAX_UNCONFIRMED_BYTES)) {
+            return Outcome.REFUSED;
+        }
+        queue.unconfirmedBytes += size;
+        if (!link.send(to, envelope, queue.id, queue.settled + queue.unconfirmed.size() + 1)) {
+            queue.release(size);
+            return Outcome.UNREACHABLE;
+        }
+        queue.unconfirmed.add(envelope);
+        return Outcome.SENT;
+    }
+
+    /** Applies the receipts from another node. Thread-safe. */
+    void written(Frame.Receipts receipts) {
+        receipts.numbersByQueue().forEach((id, number) -> {
+            ConnectionQueue queue = queues.get(id);
+            if (queue != null) {
+                queue.written = number;
+                if (queue.awaited) {
+                    queue.loop.execute(() -> unblockIfSettled(queue));
+                }
+            }
+        });
+    }
+
+    private void unblockIfSettled(ConnectionQueue queue) {
+        if (queue.awaited && queue.isSettled()) {
+            unblock(queue);
+        }
+    }
+
+    /** Routes the stanzas that were blocked behind this queue. */
+    private void unblock(ConnectionQueue queue) {
+        queue.awaited = false;
+        currentQueues.get().remove(queue.to.domain(), queue);
+        reconnectBuffer.drain(queue.to.domain()).forEach(each -> rerouter.route(queue.to.domain(), each, null));
+    }
+
+    /** Resends the unconfirmed stanzas of a closed connection, whose receipts have all arrived. Thread-safe. */
+    void resendUnconfirmed(String connection) {
+        resendUnconfirmed(queue -> queue.to.connection().equals(connection));
+    }
+
+    /**
+     * Resends the unconfirmed stanzas for the connections of a lost node, from which no more receipts will arrive.
+     * Thread-safe.
+     */
+    void nodeLost(NodeId node) {
+        resendUnconfirmed(queue -> {
+            boolean isLost = queue.to.node().equals(node) && !isAttached(queue);
+            if (isLost && directory.active(queue.to.domain()) == null) {
+                reconnectBuffer.expectReconnect(
+                        queue.to.domain()); // Buffering must start before the resent stanzas are routed.
+            }
+            return isLost;
+        });
+    }
+
+    private void resendUnconfirmed(Predicate<ConnectionQueue> which) {
+        for (ConnectionQueue queue : queues.values()) {
+            if (which.test(queue)) {
+                queue.loop.execute(
+                        () -> end(queue, each -> rerouter.route(queue.to.domain(), each, queue.to.connection())));
+            }
+        }
+    }
+
+    private boolean isAttached(ConnectionQueue queue) {
+        return directory.attachments(queue.to.domain()).contains(queue.to);
+    }
+
+    private void end(ConnectionQueue queue, Consumer<Envelope> rest) {
+        if (queues.remove(queue.id, queue)) {
+            queue.isSettled();
+            List<Envelope> left = List.copyOf(queue.unconfirmed);
+            queue.unconfirmed.clear();
+            queue.release(queue.unconfirmedBytes);
+            queue.written = queue.settled;
+            currentQueues.get().remove(queue.to.domain(), queue);
+            List<Envelope> newer = reconnectBuffer.drain(queue.to.domain());
+            left.forEach(rest);
+            newer.forEach(each -> rerouter.route(queue.to.domain(), each, null));
+        }
+    }
+
+    /** Times out the queues whose receipts do not arrive. Called about once a second. */
+    void tick() {
+        for (ConnectionQueue queue : queues.values()) {
+            queue.loop.execute(() -> releaseConfirmed(queue));
+            boolean isThere = isAttached(queue);
+            queue.seconds = isThere && !queue.awaited ? 0 : queue.seconds + 1;
+            if (queue.seconds > RECEIPT_TIMEOUT_SECONDS) {
+                queue.seconds = 0;
+                // A connection that still exists may yet write its stanzas, so only the newer stanzas are unblocked.
+                queue.loop.execute(isThere ? () -> unblock(queue) : () -> end(queue, unknown));
+            }
+        }
+    }
+
+    /** An idle queue would otherwise keep its confirmed stanzas until the next one is sent. */
+    private void releaseConfirmed(ConnectionQueue queue) {
+        if (queues.containsKey(queue.id)) {
+            queue.isSettled();
+        }
+    }
+
+    /** When this node recovers from fencing, the outcome of all unconfirmed stanzas is unknown. Thread-safe. */
+    void serving(boolean now) {
+        if (now && fenced) {
+            queues.values().forEach(queue -> queue.loop.execute(() -> end(queue, unknown)));
+        }
+        fenced = !now;
+    }
+}

@@ -1,0 +1,189 @@
+package org.trestle.xmpp.route.component;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.policy.DrainingNodes;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.ComponentReceipts;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameCodec;
+import org.trestle.xmpp.route.bus.RemoteSource;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.StanzaBouncer;
+import org.trestle.xmpp.route.delivery.StanzaDispatcher;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Routes stanzas to components, and exchanges the related control frames with other nodes. XEP-0114 has no
+ * acknowledgements, so a stanza counts as delivered once it is written to the component's socket. Until then, the
+ * sender's node can resend it to the next connection. Thread-safe.
+ */
+public final class ComponentRouter implements ComponentDelivery, Directory.Listener {
+    private final Cluster cluster;
+    private final BusLink link;
+    private final ComponentReceipts receipts;
+    private final ComponentReconnectBuffer reconnectBuffer;
+    private final ComponentResendQueue resendQueue;
+    private final ComponentConnectionSelector rules;
+    private final List<Subscription> subscriptions;
+    /** Whether all nodes send delivery receipts for components. */
+    private volatile boolean receiptsEnabled;
+
+    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
+    public ComponentRouter(
+            RouterParts parts,
+            BusLink link,
+            StanzaDispatcher delivery,
+            StanzaBouncer bounces,
+            RouteMeters meters,
+            Consumer<Envelope> unknown) {
+        this.cluster = parts.cluster();
+        this.link = link;
+        Directory directory = cluster.directory();
+        receipts = new ComponentReceipts(link);
+        reconnectBuffer = new ComponentReconnectBuffer(
+                directory,
+                new DrainingNodes(cluster.tables()),
+                link::loop,
+                envelope -> route(envelope, null),
+                parts.memory(),
+                meters);
+        resendQueue = new ComponentResendQueue(directory, link, reconnectBuffer, parts.memory(), this::route, unknown);
+        rules = new ComponentConnectionSelector(
+                directory, delivery, bounces, reconnectBuffer, parts.endpoints(), resendQueue, () -> receiptsEnabled);
+        checkFeatureLevel();
+        subscriptions = List.of(
+                directory.listen(reconnectBuffer), directory.listen(this), cluster.onServing(resendQueue::serving));
+    }
+
+    private void checkFeatureLevel() {
+        receiptsEnabled = cluster.level() >= Cluster.LEVEL_COMPONENT_RECEIPTS;
+    }
+
+    private void route(Envelope envelope, @Nullable String excludedConnection) {
+        route(envelope.recipient().domain(), envelope, excludedConnection);
+    }
+
+    /**
+     * See {@link ComponentConnectionSelector#route}. This switches to the sender's event loop, which keeps the stanzas of one sender
+     * in order.
+     */
+    public void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
+        if (envelope.source() instanceof Endpoint source) {
+            if (source.loop().inEventLoop()) {
+                rules.route(domain, envelope, excludedConnection);
+            } else {
+                source.runLater(() -> rules.route(domain, envelope, excludedConnection));
+            }
+            return;
+        }
+        EventExecutor loop = link.loop();
+        if (loop.inEventLoop()) {
+            rules.route(domain, envelope, excludedConnection);
+        } else {
+            try {
+                loop.execute(() -> rules.route(domain, envelope, excludedConnection));
+            } catch (RejectedExecutionException stopped) {
+                return; // The event loop has shut down, so there is no sender left to notify.
+            }
+        }
+    }
+
+    /** Rechecks the feature level before routing to the new connection, because its node may not send receipts. */
+    @Override
+    public void attached(Attachment attachment) {
+        checkFeatureLevel();
+    }
+
+    /** Waits for the lost node's last frames before resending, because they may contain receipts. */
+    @Override
+    public void nodeLost(NodeId node) {
+        cluster.bus().whenDrained(node, () -> resendQueue.nodeLost(node));
+    }
+
+    /** Applies the delivery receipts of another node. */
+    public void onReceipts(Frame.Receipts received) {
+        resendQueue.written(received);
+    }
+
+    /** Resends the unconfirmed stanzas of a connection that has closed on another node. */
+    public void onRemoteConnectionClosed(String connection) {
+        resendQueue.resendUnconfirmed(connection);
+    }
+
+    /** Starts buffering for a component that has lost a connection to another node. */
+    public void onRemoteDisconnect(String domain) {
+        reconnectBuffer.expectReconnect(domain);
+    }
+
+    public RemoteSource.Receipt receipt(Frame.Tracked tracked) {
+        return new RemoteSource.Receipt(receipts, tracked.queueId(), tracked.number());
+    }
+
+    public boolean isOwn(long queueId) {
+        return resendQueue.isOwn(queueId);
+    }
+
+    @Override
+    public void sendReceipts() {
+        receipts.send();
+    }
+
+    @Override
+    public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
+        Envelope envelope = new Envelope(stanza, source, 1);
+        if (!RemoteSource.isTrackedBySender(envelope)) {
+            route(envelope, connection);
+        }
+    }
+
+    @Override
+    public void componentDisconnected(String domain) {
+        reconnectBuffer.expectReconnect(domain);
+        broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ComponentDisconnected(domain)));
+    }
+
+    @Override
+    public void componentConnectionClosed(String connection) {
+        receipts.sendNow(); // No receipt for this connection may follow the next frame.
+        broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ConnectionClosed(connection)));
+    }
+
+    private void broadcast(Supplier<ByteBuf> frame) {
+        if (receiptsEnabled) {
+            for (ClusterStatus.Peer peer : cluster.status().peers()) {
+                NodeId node = peer.id();
+                if (peer.up() && !node.equals(cluster.self())) {
+                    link.sendControl(node, frame.get());
+                }
+            }
+        }
+    }
+
+    /** Called about once a second. */
+    public void tick() {
+        checkFeatureLevel();
+        resendQueue.tick();
+        reconnectBuffer.tick();
+    }
+
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+    }
+}

@@ -1,0 +1,176 @@
+package org.trestle.xmpp.route.delivery;
+
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.RecipientMode;
+
+/**
+ * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop keeps the
+ * stanzas that it would have sent and later releases them in the same order, so none is lost or overtaken. If the
+ * client does not resume soon, the standby adopts the session and receives the buffered stanzas.
+ */
+public final class FailoverBuffer implements Directory.Listener {
+    /** The buffer limit of one event loop. */
+    private static final long MAX_LOOP_BYTES = 16 << 20;
+
+    /** The buffer limit of one event loop for one session. */
+    private static final long MAX_SESSION_BYTES = 8 << 20;
+
+    /** Receives the stanzas that are released from the buffer. */
+    public interface Listener {
+        void deliver(Binding to, RecipientMode recipient, Envelope envelope);
+
+        void ended(String session, RecipientMode recipient, Envelope envelope);
+    }
+
+    private record Held(RecipientMode recipient, Envelope envelope) {}
+
+    /** The stanzas for one session. */
+    private static final class HeldQueue {
+        final Queue<Held> all = new ArrayDeque<>();
+        long bytes;
+    }
+
+    /** The buffers of one event loop, which only that loop modifies. */
+    private static final class Lane {
+        final Map<String, HeldQueue> bySession = new ConcurrentHashMap<>();
+        long bytes;
+    }
+
+    private final Directory directory;
+    private final NodeBus bus;
+    private final SessionMemory memory;
+    private final Predicate<String> isIncoming;
+    private final Listener listener;
+    private final Map<EventExecutor, Lane> lanes = new ConcurrentHashMap<>();
+
+    /** @param isIncoming whether a session is migrating to this node */
+    public FailoverBuffer(
+            Directory directory, NodeBus bus, SessionMemory memory, Predicate<String> isIncoming, Listener listener) {
+        this.memory = memory;
+        this.directory = directory;
+        this.bus = bus;
+        this.isIncoming = isIncoming;
+        this.listener = listener;
+    }
+
+    /**
+     * Buffers a stanza for a session that is failing over. Returns false if the stanza can be delivered now, after
+     * releasing any earlier ones, or if there is no room.
+     *
+     * @param missing whether the directory places the session on this node although it is not registered
+     */
+    boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
+        if (bus.hasPendingReturns()) {
+            bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
+        }
+        boolean waits = to.waiting() || (missing && isIncoming.test(to.session()));
+        if (!waits && lanes.isEmpty()) {
+            return false;
+        }
+        EventExecutor loop = bus.loop();
+        if (!loop.inEventLoop()) {
+            if (waits) {
+                loop.execute(() -> redeliver(to, recipient, envelope));
+            }
+            return waits;
+        }
+        Lane held = lanes.get(loop);
+        if (!waits) {
+            if (held != null) {
+                release(loop, to);
+            }
+            return false;
+        }
+        if (held == null || !held.bySession.containsKey(to.session())) {
+            bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
+        }
+        Lane lane = lanes.getOrDefault(loop, new Lane());
+        HeldQueue queue = lane.bySession.getOrDefault(to.session(), new HeldQueue());
+        int size = envelope.stanza().footprint();
+        long maxLaneBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
+        if (lane.bytes + size > maxLaneBytes
+                || !memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_SESSION_BYTES)) {
+            return false;
+        }
+        lane.bytes += size;
+        queue.bytes += size;
+        queue.all.add(new Held(recipient, envelope));
+        lane.bySession.put(to.session(), queue);
+        lanes.put(loop, lane);
+        if (!stillWaits(to)) {
+            loop.execute(() -> release(loop, to));
+        }
+        return true;
+    }
+
+    /**
+     * Rereads the directory, because the session may have moved before the queue existed, in which case no event would
+     * release it.
+     */
+    private boolean stillWaits(Binding read) {
+        Binding now = directory.binding(read.account(), read.resource());
+        return now != null
+                && now.session().equals(read.session())
+                && (now.waiting() || isIncoming.test(read.session()));
+    }
+
+    /** Releases the stanzas for a session. Must be called on {@code loop}. */
+    private void release(EventExecutor loop, Binding of) {
+        Lane lane = lanes.get(loop);
+        HeldQueue held = lane == null ? null : lane.bySession.remove(of.session());
+        if (lane == null || held == null) {
+            return;
+        }
+        if (lane.bySession.isEmpty()) {
+            lanes.remove(loop); // An empty map keeps the fast path for ordinary deliveries.
+        }
+        lane.bytes -= held.bytes;
+        memory.routing().release(held.bytes);
+        for (Held each : held.all) {
+            redeliver(of, each.recipient, each.envelope);
+        }
+    }
+
+    private void redeliver(Binding of, RecipientMode recipient, Envelope envelope) {
+        Binding now = directory.binding(of.account(), of.resource());
+        if (now != null && now.session().equals(of.session())) {
+            listener.deliver(now, recipient, envelope);
+        } else {
+            listener.ended(of.session(), recipient, envelope);
+        }
+    }
+
+    private void releaseAll(Binding of) {
+        lanes.forEach((loop, lane) -> {
+            if (lane.bySession.containsKey(of.session())) {
+                loop.execute(() -> release(loop, of));
+            }
+        });
+    }
+
+    /** Releases the stanzas for a migrating session that is now registered here. Thread-safe. */
+    void arrived(Binding here) {
+        releaseAll(here);
+    }
+
+    @Override
+    public void moved(Binding before, Binding after) {
+        releaseAll(after);
+    }
+
+    @Override
+    public void unbound(Binding binding, Directory.@Nullable Cause cause) {
+        releaseAll(binding);
+    }
+}

@@ -1,0 +1,75 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.time.Instant;
+import java.util.Set;
+import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** Routes the stanzas of sessions that end, fail over or move between nodes. */
+public final class FailoverRouter implements FailoverRouting {
+    private final FailoverBuffer failoverBuffer;
+    private final PresenceTracker presenceTracker;
+    private final BusLink link;
+    private final UndeliveredStanzaPolicy undelivered;
+    private final StanzaDispatcher.Rerouter rerouter;
+    private final RouteMeters meters;
+
+    public FailoverRouter(
+            FailoverBuffer failoverBuffer,
+            PresenceTracker presenceTracker,
+            BusLink link,
+            UndeliveredStanzaPolicy undelivered,
+            StanzaDispatcher.Rerouter rerouter,
+            RouteMeters meters) {
+        this.failoverBuffer = failoverBuffer;
+        this.presenceTracker = presenceTracker;
+        this.link = link;
+        this.undelivered = undelivered;
+        this.rerouter = rerouter;
+        this.meters = meters;
+    }
+
+    @Override
+    public void sessionArrived(Binding here) {
+        failoverBuffer.arrived(here);
+    }
+
+    @Override
+    public Set<PresenceSender> presenceSenders(ClientSession session) {
+        return presenceTracker.presenceSenders(session);
+    }
+
+    @Override
+    public void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
+        presenceTracker.restorePresenceSenders(session, known);
+    }
+
+    @Override
+    public void routeWhenServing(String session, Stanza stanza, String sender, int number) {
+        if (!link.keepUntilServing(new Frame.RoutedStanza(RecipientMode.ONLY, 0, session, sender, number, stanza))) {
+            meters.dropped(StanzaDropReason.FRAME);
+        }
+    }
+
+    @Override
+    public void rerouteUnacknowledged(Stanza stanza, boolean copy, Instant at, long position, String session) {
+        if (!(stanza instanceof Message message)) {
+            undelivered.bounceOrDrop(stanza);
+        } else if (undelivered.isDeliveredToOtherResource(message, copy, position, session)) {
+            meters.dropped(StanzaDropReason.ELSEWHERE);
+        } else {
+            // The hop count is 1 because the message was already stamped and carbon-copied when it was first routed.
+            rerouter.reroute(new Envelope(undelivered.withDelayStamp(message, at), null, 1), session);
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.bus.PresenceOrigin;
+
+/**
+ * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
+ * The number of entries per audience is bounded. Thread-safe.
+ */
+final class PresenceLedger {
+
+    /**
+     * A recipient of presence.
+     *
+     * @param audience see {@link org.trestle.xmpp.endpoint.Endpoint#audience}
+     * @param to the address to which the presence was sent
+     */
+    record Watcher(String audience, Jid to) {}
+
+    private record ReceivedPresence(PresenceOrigin from, Jid to) {
+        /** Returns the heap of this entry in both maps. Short addresses are shared with their sessions. */
+        int footprint() {
+            int chars = from.jid().toString().length() + to.toString().length();
+            return ENTRY_BYTES + (chars <= SHARED_ADDRESS_CHARS ? 0 : chars * BYTES_PER_ADDRESS_CHAR);
+        }
+    }
+
+    private static final int ENTRY_BYTES = 200;
+    private static final int SHARED_ADDRESS_CHARS = 160;
+    private static final int BYTES_PER_ADDRESS_CHAR = 4;
+
+    /** A sender with fewer entries than this is admitted with the next higher priority. */
+    private static final int FEW_ENTRIES = 4;
+
+    private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
+    private final Map<String, Set<ReceivedPresence>> receivedByAudience = new ConcurrentHashMap<>();
+    private final int maxPerAudience;
+    private final Budget budget;
+
+    /** @param maxPerAudience the maximum number of entries per audience */
+    PresenceLedger(int maxPerAudience, Budget budget) {
+        this.budget = budget;
+        this.maxPerAudience = maxPerAudience;
+    }
+
+    /** Returns whether the entry exists or has room. Anonymous senders with several entries may fill half of an audience. */
+    boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
+        if (existing.contains(entry)) {
+            return true;
+        }
+        Priority priority =
+                !hasFew(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
+        if (existing.size() >= (priority == Priority.ANONYMOUS ? maxPerAudience / 2 : maxPerAudience)) {
+            return false;
+        }
+        boolean admitted = budget.admits(entry.footprint(), priority);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    boolean hasFew(PresenceOrigin from) {
+        return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
+    }
+
+    /** Returns false when the entry is not {@linkplain #admits admitted}. */
+    boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
+        if (!admits(from, receiver, sender)) {
+            return false;
+        }
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.compute(receiver.audience, (audience, entries) -> {
+            if (entries == null || !entries.contains(entry)) {
+                budget.acquire(entry.footprint());
+            }
+            return with(entries, entry);
+        });
+        watchersBySender.compute(from, (same, receivers) -> with(receivers, receiver));
+        return true;
+    }
+
+    /** Removes an entry and returns whether it existed. */
+    boolean remove(PresenceOrigin from, Watcher receiver) {
+        removeReceived(from, receiver);
+        Set<Watcher> receivers = watchersBySender.get(from);
+        boolean was = receivers != null && receivers.contains(receiver);
+        watchersBySender.computeIfPresent(from, (sender, all) -> without(all, receiver));
+        return was;
+    }
+
+    /** Removes and returns all recipients of this sender's presence. */
+    Set<Watcher> removeSender(PresenceOrigin from) {
+        Set<Watcher> receivers = watchersBySender.remove(from);
+        if (receivers == null) {
+            return Set.of();
+        }
+        for (Watcher receiver : receivers) {
+            removeReceived(from, receiver);
+        }
+        return receivers;
+    }
+
+    private void removeReceived(PresenceOrigin from, Watcher receiver) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.computeIfPresent(receiver.audience, (audience, entries) -> {
+            if (entries.contains(entry)) {
+                budget.release(entry.footprint());
+            }
+            return without(entries, entry);
+        });
+    }
+
+    /** Removes all entries of an audience. */
+    void removeAudience(String audience) {
+        Set<ReceivedPresence> entries = receivedByAudience.remove(audience);
+        if (entries != null) {
+            for (ReceivedPresence entry : entries) {
+                budget.release(entry.footprint());
+                watchersBySender.computeIfPresent(
+                        entry.from, (sender, receivers) -> without(receivers, new Watcher(audience, entry.to)));
+            }
+        }
+    }
+
+    /** Returns whether presence delivered to the audience may have gone unrecorded for lack of room. */
+    boolean isFull(String audience) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
+    }
+
+    boolean contains(PresenceOrigin from, Watcher receiver) {
+        Set<Watcher> receivers = watchersBySender.get(from);
+        return receivers != null && receivers.contains(receiver);
+    }
+
+    /** Returns whether the audience has the presence of any session of this address. */
+    boolean knows(String audience, Jid from) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        return entries != null
+                && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
+    }
+
+    /** Returns all senders, so that those of a disconnected component can be found. */
+    Set<PresenceOrigin> senders() {
+        return watchersBySender.keySet();
+    }
+
+    /** Passes each entry of an audience to the callback. */
+    void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        if (entries != null) {
+            entries.forEach(entry -> fromAndTo.accept(entry.from, entry.to));
+        }
+    }
+
+    int size() {
+        return watchersBySender.size();
+    }
+
+    private static <T> Set<T> with(@Nullable Set<T> set, T entry) {
+        Set<T> all = set == null ? ConcurrentHashMap.newKeySet(4) : set;
+        all.add(entry);
+        return all;
+    }
+
+    private static <T> @Nullable Set<T> without(Set<T> set, T entry) {
+        set.remove(entry);
+        return set.isEmpty() ? null : set;
+    }
+}

@@ -1,0 +1,314 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.PresenceOrigin;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.stanza.Presence;
+
+/**
+ * Sends unavailable presence on behalf of an ended session or component to every local endpoint that received its
+ * available presence (RFC 6121 4.5.4). The directory triggers this, because a failed node cannot send the presence
+ * itself.
+ *
+ * <p>The presence delivered to a component is shared with the nodes of its other connections, so that whichever
+ * connection is active when the sender ends is notified.
+ */
+public final class PresenceTracker implements Directory.Listener {
+    private final Supplier<NodeId> self;
+    private final Directory directory;
+    private final Tables tables;
+    private final LocalDomains domains;
+    private final Endpoints endpoints;
+    private final BusLink link;
+    private final RouteMeters meters;
+    private final PresenceLedger ledger;
+    private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
+    private BiConsumer<Endpoint, Presence> announcer = (endpoint, presence) -> {};
+
+    public PresenceTracker(RouterParts parts, BusLink link, RouteMeters meters) {
+        this.self = parts.cluster()::self;
+        this.directory = parts.cluster().directory();
+        this.tables = parts.cluster().tables();
+        this.domains = parts.domains();
+        this.endpoints = parts.endpoints();
+        this.link = link;
+        this.meters = meters;
+        this.ledger = new PresenceLedger(
+                parts.limits().maxTrackedPresences(),
+                new Budget(Resource.PRESENCE_TRACKING, parts.limits().memory().presence(), parts.registry()));
+    }
+
+    public void announceWith(BiConsumer<Endpoint, Presence> announcer) {
+        this.announcer = announcer;
+    }
+
+    /** Returns whether an available presence must be refused because its anonymous sender has used up its share of the ledger. */
+    boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (envelope.priority() != Priority.ANONYMOUS
+                || from == null
+                || to == null
+                || from.equals(endpoint.address())) {
+            return false;
+        }
+        PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
+        return !ledger.hasFew(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
+    }
+
+    /** Returns whether the endpoint has received available presence from the sender of this presence. */
+    boolean isTracked(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        return from != null && to != null && ledger.contains(PresenceOrigin.of(from, source), watcher(endpoint, to));
+    }
+
+    /** Records that an endpoint has received available presence. Runs on the endpoint's event loop. */
+    void onAvailable(Presence presence, Envelope envelope, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (from != null && to != null && !from.equals(endpoint.address())) {
+            PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
+            if (!remember(sender, watcher(endpoint, to), envelope.priority())) {
+                return;
+            }
+            if (endpoint instanceof ClientSession session) {
+                session.replicatePresence(true, from, sender.session());
+            }
+            share(endpoint, true, sender, to);
+        }
+    }
+
+    /**
+     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the endpoint was
+     * already notified, because the directory change arrived first. Runs on the endpoint's event loop.
+     */
+    boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
+        Jid from = presence.from();
+        Jid to = presence.to();
+        if (from == null || to == null) {
+            return true;
+        }
+        PresenceOrigin sender = PresenceOrigin.of(from, source);
+        if (endpoint instanceof ClientSession session) {
+            session.replicatePresence(false, from, sender.session());
+        }
+        if (ledger.remove(sender, watcher(endpoint, to))) {
+            share(endpoint, false, sender, to);
+            return true;
+        }
+        return exists(sender) || ledger.isFull(endpoint.audience());
+    }
+
+    private static PresenceLedger.Watcher watcher(Endpoint endpoint, Jid to) {
+        return new PresenceLedger.Watcher(
+                endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
+    }
+
+    /** Returns false when the ledger has no room. */
+    private boolean remember(PresenceOrigin from, PresenceLedger.Watcher watcher, Priority sender) {
+        if (!ledger.add(from, watcher, sender)) {
+            meters.untracked();
+            return false;
+        }
+        if (!exists(from)) {
+            // Either the sender has already ended, or this node is behind in the log. A barrier decides which.
+            unverified.add(from);
+            verifySenders();
+        }
+        return true;
+    }
+
+    Set<PresenceSender> presenceSenders(ClientSession session) {
+        Set<PresenceSender> all = new HashSet<>();
+        ledger.forEach(
+                session.audience(),
+                (from, to) -> all.add(new PresenceSender(from.jid().toString(), from.session())));
+        return all;
+    }
+
+    /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
+    void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
+        for (PresenceSender each : known) {
+            remember(
+                    new PresenceOrigin(Jid.of(each.jid()), each.session()),
+                    new PresenceLedger.Watcher(session.audience(), session.address()),
+                    Priority.ACCOUNT);
+        }
+    }
+
+    /**
+     * Checks again, after a log barrier, the senders that were missing from the directory when their presence arrived.
+     * Without a quorum they remain undecided.
+     */
+    public void verifySenders() {
+        if (unverified.isEmpty()) {
+            return;
+        }
+        Set<PresenceOrigin> now = Set.copyOf(unverified);
+        tables.barrier().thenRun(() -> {
+            for (PresenceOrigin from : now) {
+                if (unverified.remove(from) && !exists(from)) {
+                    ended(from);
+                }
+            }
+        });
+    }
+
+    private boolean exists(PresenceOrigin from) {
+        if (!domains.test(from.jid().domain())) {
+            return directory.active(from.jid().domain()) != null;
+        }
+        if (!(from.jid() instanceof FullJid full)) {
+            return true;
+        }
+        Binding now = directory.binding(full.bareJid().toString(), full.resource());
+        return now != null && (from.session().isEmpty() || now.session().equals(from.session()));
+    }
+
+    private void share(Endpoint endpoint, boolean available, PresenceOrigin from, Jid to) {
+        if (isComponent(endpoint.audience())) {
+            for (Attachment attachment : directory.attachments(to.domain())) {
+                if (!attachment.node().equals(self.get())) {
+                    link.seen(attachment.node(), new Frame.PresenceSeen(available, from, to));
+                }
+            }
+        }
+    }
+
+    /**
+     * Records presence that another node has delivered to a component with a connection here. The entry is added even
+     * if this node has not seen that connection in the log yet; an unneeded entry is removed when the sender ends.
+     */
+    public void seen(Frame.PresenceSeen seen) {
+        PresenceLedger.Watcher watcher =
+                new PresenceLedger.Watcher(audience(seen.to().domain()), seen.to());
+        if (!seen.available()) {
+            ledger.remove(seen.from(), watcher);
+        } else {
+            remember(seen.from(), watcher, Priority.ACCOUNT);
+        }
+    }
+
+    private static String audience(String domain) {
+        return Endpoint.COMPONENT_AUDIENCE + domain;
+    }
+
+    private static boolean isComponent(String audience) {
+        return audience.startsWith(Endpoint.COMPONENT_AUDIENCE);
+    }
+
+    private boolean isAttachedHere(String domain) {
+        for (Attachment attachment : directory.attachments(domain)) {
+            if (attachment.node().equals(self.get())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Called on the event loop of a local endpoint that has closed. */
+    public void removed(Endpoint endpoint) {
+        if (!isComponent(endpoint.audience())) {
+            ledger.removeAudience(endpoint.audience());
+        }
+    }
+
+    @Override
+    public void unbound(Binding binding, Directory.Cause cause) {
+        Jid from = Jid.parse(binding.account() + '/' + binding.resource());
+        if (from != null) {
+            ended(new PresenceOrigin(from, binding.session()));
+            ended(new PresenceOrigin(from, ""));
+        }
+    }
+
+    /** Sends the component's tracked presence to the node of its new connection, which may have to take over. */
+    @Override
+    public void attached(Attachment attachment) {
+        String audience = audience(attachment.domain());
+        if (attachment.node().equals(self.get())) {
+            return;
+        }
+        for (Attachment other : directory.attachments(attachment.domain())) {
+            Endpoint here = other.node().equals(self.get()) ? endpoints.get(other.connection()) : null;
+            if (here != null) {
+                here.onLoop(() -> ledger.forEach(
+                        audience, (from, to) -> link.seen(attachment.node(), new Frame.PresenceSeen(true, from, to))));
+                return;
+            }
+        }
+    }
+
+    @Override
+    public void detached(Attachment attachment, Directory.Cause cause) {
+        if (!isAttachedHere(attachment.domain())) {
+            ledger.removeAudience(audience(attachment.domain()));
+        }
+        if (directory.active(attachment.domain()) == null) {
+            for (PresenceOrigin from : new ArrayList<>(ledger.senders())) {
+                if (from.jid().domain().equals(attachment.domain())) {
+                    ended(from);
+                }
+            }
+        }
+    }
+
+    private void ended(PresenceOrigin from) {
+        for (PresenceLedger.Watcher watcher : ledger.removeSender(from)) {
+            Endpoint endpoint = endpoint(watcher.audience());
+            if (endpoint != null && !hasPresenceOfSuccessor(from.jid(), watcher)) {
+                meters.announced();
+                announcer.accept(endpoint, Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to()));
+            }
+        }
+    }
+
+    /**
+     * On a node that is behind in the log, the presence of a newer session of the JID can arrive before the end of the
+     * older one.
+     */
+    private boolean hasPresenceOfSuccessor(Jid from, PresenceLedger.Watcher watcher) {
+        Binding now =
+                from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
+        return now != null && ledger.contains(new PresenceOrigin(from, now.session()), watcher);
+    }
+
+    /** Returns the endpoint to notify: the session, or the component's active connection if it is on this node. */
+    private @Nullable Endpoint endpoint(String audience) {
+        if (!isComponent(audience)) {
+            return endpoints.get(audience);
+        }
+        Attachment active = directory.active(audience.substring(Endpoint.COMPONENT_AUDIENCE.length()));
+        return active != null && active.node().equals(self.get()) ? endpoints.get(active.connection()) : null;
+    }
+
+    public boolean isRemembered(String audience, Jid from) {
+        return ledger.knows(audience, from);
+    }
+}

@@ -1,0 +1,60 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.route.bus.Frame;
+
+/** Pauses and resumes local senders on behalf of slow recipients on other nodes. */
+public final class RemoteBackpressure {
+
+    /** A recipient on another node. */
+    private record Holder(NodeId node, String name) {}
+
+    private final Supplier<NodeId> self;
+    private final Directory directory;
+    private final Endpoints endpoints;
+
+    public RemoteBackpressure(RouterParts parts) {
+        this.self = parts.cluster()::self;
+        this.directory = parts.cluster().directory();
+        this.endpoints = parts.endpoints();
+    }
+
+    /**
+     * All local connections of a component are paused together, because the recipient does not know which of them sent
+     * the stanza.
+     */
+    public void flow(NodeId node, Frame.FlowControl flow) {
+        Holder holder = new Holder(node, flow.holder());
+        if (flow.source() instanceof FullJid full) {
+            Binding binding = directory.binding(full.bareJid().toString(), full.resource());
+            if (binding != null) {
+                apply(endpoints.get(binding.session()), flow.on(), holder);
+            }
+            return;
+        }
+        for (Attachment attachment : directory.attachments(flow.source().domain())) {
+            if (attachment.node().equals(self.get())) {
+                apply(endpoints.get(attachment.connection()), flow.on(), holder);
+            }
+        }
+    }
+
+    private static void apply(@Nullable Endpoint endpoint, boolean on, Holder holder) {
+        if (endpoint == null) {
+            return;
+        }
+        if (on) {
+            endpoint.release(holder);
+        } else {
+            endpoint.hold(holder);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package org.trestle.xmpp.route.delivery;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.SessionMemory;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.policy.SessionLimits;
+
+/** The dependencies that the parts of the router share. */
+public record RouterParts(
+        Cluster cluster,
+        LocalDomains domains,
+        Endpoints endpoints,
+        SessionLimits limits,
+        PeerPriorities priorities,
+        SessionMemory memory,
+        MeterRegistry registry) {}

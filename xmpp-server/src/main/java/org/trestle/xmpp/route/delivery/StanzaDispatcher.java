@@ -1,0 +1,276 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.RecipientMode;
+import org.trestle.xmpp.route.bus.RemoteSource;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/** The last step of routing: passes a stanza to a local endpoint on its event loop, or to another node. */
+public final class StanzaDispatcher {
+
+    /** Routes a stanza again by its address, excluding an endpoint that was found to be gone. */
+    public interface Rerouter {
+        void reroute(Envelope envelope, String endpoint);
+    }
+
+    private final Supplier<NodeId> self;
+    private final Directory directory;
+    private final Endpoints endpoints;
+    private final FailoverBuffer failoverBuffer;
+    private final BusLink link;
+    private final PresenceTracker watch;
+    private final StanzaBouncer bounces;
+    private final RouteMeters meters;
+    private final PeerPriorities priorities;
+    private final Rerouter reroute;
+
+    public StanzaDispatcher(
+            RouterParts parts,
+            FailoverBuffer failoverBuffer,
+            BusLink link,
+            PresenceTracker watch,
+            StanzaBouncer bounces,
+            RouteMeters meters,
+            Rerouter reroute) {
+        this.self = parts.cluster()::self;
+        this.directory = parts.cluster().directory();
+        this.endpoints = parts.endpoints();
+        this.failoverBuffer = failoverBuffer;
+        this.link = link;
+        this.watch = watch;
+        this.bounces = bounces;
+        this.meters = meters;
+        this.priorities = parts.priorities();
+        this.reroute = reroute;
+    }
+
+    public boolean isHere(NodeId node) {
+        return node.equals(self.get());
+    }
+
+    /**
+     * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
+     * stanza was not handled.
+     */
+    public boolean to(Binding session, RecipientMode recipient, Envelope envelope) {
+        boolean isHere = isHere(session.node());
+        Endpoint here = isHere ? endpoints.get(session.session()) : null;
+        if (failoverBuffer.buffer(session, recipient, envelope, isHere && here == null)) {
+            return true;
+        }
+        if (isHere && here == null) {
+            here = endpoints.get(session.session()); // The session may have been registered since the first lookup.
+        }
+        return isHere
+                ? here != null && deliverLocally(here, recipient, envelope)
+                : to(session.node(), session.session(), recipient, envelope);
+    }
+
+    /**
+     * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
+     * or unreachable.
+     */
+    public boolean to(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
+        if (isHere(node)) {
+            Endpoint here = endpoints.get(endpoint);
+            return here != null && deliverLocally(here, recipient, envelope);
+        }
+        return envelope.hops() <= Envelope.MAX_HOPS
+                && link.send(node, recipient, recipient == RecipientMode.ADDRESS ? null : endpoint, envelope);
+    }
+
+    /** Delivers a stanza that another node has addressed to a specific endpoint. */
+    public void arrived(@Nullable String endpoint, RecipientMode recipient, Envelope envelope) {
+        Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
+        if (here == null || !deliverLocally(here, recipient, envelope)) {
+            handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
+        }
+    }
+
+    /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
+    public boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+        if (endpoint.loop().inEventLoop()) {
+            deliver(endpoint, recipient, envelope);
+            return true;
+        }
+        Stanza stanza = envelope.stanza();
+        Priority sender = senderOf(envelope);
+        boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
+        if (!endpoint.reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
+            if (refusable) {
+                refuse(endpoint, envelope);
+            } else {
+                overrun(endpoint, envelope);
+            }
+            return true;
+        }
+        Endpoint paused = envelope.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
+        Object holder = paused == null ? envelope : new Object();
+        if (paused != null) {
+            paused.hold(holder);
+        }
+        try {
+            endpoint.loop().execute(() -> {
+                endpoint.unreserve(stanza);
+                if (paused != null) {
+                    paused.release(holder);
+                }
+                deliver(endpoint, recipient, envelope);
+            });
+            return true;
+        } catch (RejectedExecutionException stopped) {
+            endpoint.unreserve(stanza);
+            return false;
+        }
+    }
+
+    /** Returns the priority of the sender, or null for the server's own stanzas. */
+    private @Nullable Priority senderOf(Envelope envelope) {
+        return envelope.source() == null ? priorities.ofUnknownSender(envelope.stanza()) : envelope.priority();
+    }
+
+    private void deliver(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        if (endpoint instanceof ClientSession session && session.isOvertaken(stanza, envelope.hops())) {
+            overtaken(recipient, stanza);
+            return;
+        }
+        deliverInOrder(endpoint, recipient, envelope);
+    }
+
+    /** Drops or bounces a stanza that a later one of the same sender has overtaken. */
+    private void overtaken(RecipientMode recipient, Stanza stanza) {
+        if (stanza instanceof Presence || recipient == RecipientMode.EACH) {
+            meters.dropped(StanzaDropReason.OVERTAKEN);
+        } else {
+            bounces.bounce(stanza, StanzaBouncer.OVERTAKEN);
+        }
+    }
+
+    private void deliverInOrder(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
+        Stanza stanza = envelope.stanza();
+        Presence presence = stanza instanceof Presence given ? given : null;
+        if (envelope.sequenceNumber() != 0 && !endpoint.isNew(envelope.session(), envelope.sequenceNumber())) {
+            meters.dropped(StanzaDropReason.TWICE);
+            skipped(endpoint, envelope);
+            return;
+        }
+        if (presence != null
+                && presence.type() == Presence.Type.AVAILABLE
+                && watch.refuses(presence, envelope, endpoint)) {
+            refuse(endpoint, envelope);
+            return;
+        }
+        boolean wasAvailable = presence != null
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && watch.isTracked(presence, envelope.source(), endpoint);
+        if (presence != null
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && !watch.onUnavailable(presence, envelope.source(), endpoint)
+                && envelope.hops() > 0) {
+            meters.dropped(StanzaDropReason.GOODBYE_TWICE);
+            skipped(endpoint, envelope);
+            return;
+        }
+        Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
+                ? endpoint.probed(presence, envelope.source())
+                : endpoint.deliver(stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope));
+        if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
+            // The recipient believes the sender to be available, so it gets the departure without the sender's content.
+            delivery = endpoint.deliver(
+                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()), envelope.source(), true, null);
+        }
+        switch (delivery) {
+            case TAKEN -> {
+                meters.count(RouteOutcome.DELIVERED);
+                if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
+                    watch.onAvailable(presence, envelope, endpoint);
+                }
+            }
+            case REFUSED -> refuse(endpoint, envelope);
+            case FULL -> overrun(endpoint, envelope);
+            case CLOSED -> handleMiss(endpoint.id(), endpoint, recipient, envelope);
+        }
+    }
+
+    /** Answers the sender if the stanza allows an answer. The recipient's stream continues. */
+    private void refuse(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
+        bounces.bounce(envelope.stanza(), StanzaBouncer.SLOW);
+    }
+
+    /** Ends the recipient's stream, because a stanza that is not {@linkplain Endpoint#isRefusable refusable} has no room. */
+    private void overrun(Endpoint endpoint, Envelope envelope) {
+        skipped(endpoint, envelope);
+        meters.dropped(StanzaDropReason.TO_SLOW);
+        endpoint.overrun();
+    }
+
+    private static void skipped(Endpoint endpoint, Envelope envelope) {
+        StanzaSource source = envelope.source();
+        if (source != null && RemoteSource.isTrackedBySender(envelope)) {
+            endpoint.onLoop(() -> endpoint.skipped(source));
+        }
+    }
+
+    /**
+     * Handles a stanza that its endpoint did not accept.
+     *
+     * @param tried the local endpoint with that ID, if there was one
+     */
+    private void handleMiss(String endpoint, @Nullable Endpoint tried, RecipientMode recipient, Envelope envelope) {
+        if (RemoteSource.isTrackedBySender(envelope)) {
+            return;
+        }
+        Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());
+        if (moved == null || !to(moved, recipient, envelope.nextHop())) {
+            endpointEnded(endpoint, recipient, envelope);
+        }
+    }
+
+    /**
+     * Returns the directory entry of the intended session if it has moved away, is failing over, or has just arrived
+     * here.
+     */
+    private @Nullable Binding movedSession(String endpoint, @Nullable Endpoint tried, Stanza stanza) {
+        Jid to = stanza.to();
+        if (to != null && !endpoint.isEmpty()) {
+            for (Binding binding : directory.bindings(to.bare().toString())) {
+                if (binding.session().equals(endpoint)) {
+                    boolean isTried = tried != null && endpoints.get(endpoint) == tried;
+                    return binding.waiting() || !isHere(binding.node()) || !isTried ? binding : null;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Drops, bounces or reroutes a stanza whose endpoint has ended. */
+    public void endpointEnded(String endpoint, RecipientMode recipient, Envelope envelope) {
+        if (recipient == RecipientMode.EACH) {
+            meters.dropped(StanzaDropReason.COPY);
+        } else if (envelope.hops() > Envelope.MAX_HOPS) {
+            bounces.bounce(envelope.stanza(), StanzaBouncer.LOST_ON_THE_WAY);
+        } else {
+            reroute.reroute(envelope.nextHop(), endpoint);
+        }
+    }
+}
