@@ -43,6 +43,9 @@ import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.BridgeSetupCommands;
+import org.trestle.node.spaces.LiveCallCommands;
+import org.trestle.node.spaces.SpaceCommands;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.ClusterRefusalQuery;
@@ -84,6 +87,7 @@ final class Capabilities {
             DnsCommands.Dependencies dns,
             BridgeProbe probe,
             PortProbe portProbe,
+            BridgeSetupCommands.Parts spaces,
             SshCommands.Parts ssh,
             BackupCommands.Parts backup,
             NodeDrain drain,
@@ -128,6 +132,9 @@ final class Capabilities {
                         dependencies.settings(),
                         dependencies.turn(),
                         dependencies.random()),
+                new SpaceCommands(dependencies.spaces().services()),
+                new LiveCallCommands(dependencies.spaces().services()),
+                new BridgeSetupCommands(dependencies.spaces()),
                 new SshCommands(dependencies.ssh()),
                 new PkiCommands(dependencies.settings(), dependencies.files()),
                 new TurnCapability(dependencies.cluster(), identities, dependencies.turn(), dependencies.refusals()),
@@ -176,6 +183,9 @@ final class Capabilities {
         all.addAll(ClusterCommands.definitions());
         all.addAll(AccountsCapability.definitions());
         all.addAll(JitsiCommands.definitions());
+        all.addAll(SpaceCommands.definitions());
+        all.addAll(LiveCallCommands.definitions());
+        all.addAll(BridgeSetupCommands.definitions());
         all.addAll(SshCommands.definitions());
         all.addAll(PkiCommands.definitions());
         all.addAll(TurnCapability.definitions());

@@ -25,6 +25,9 @@ import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.BridgeSetupCommands;
+import org.trestle.node.spaces.JoinLinks;
+import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.ssh.SshService;
@@ -56,6 +59,7 @@ final class NodeAdministration {
     private final NodeAuthentication access;
     private final NodeServices services;
     private final NodeMonitoring monitoring;
+    private final SpaceServices spaces;
 
     NodeAdministration(
             NodeOptions options,
@@ -73,6 +77,7 @@ final class NodeAdministration {
         this.access = access;
         this.services = services;
         this.monitoring = monitoring;
+        this.spaces = SpaceServices.of(cluster, timers::now, runtime.random, () -> JoinLinks.originOf(options.node()));
         SshAccess sshAccess = new SshAccess(cluster.tables());
         SshPortState sshEndpoint = new SshPortState(options.ssh(), config.data());
         capabilities = new ArrayList<>(withCommands(sshAccess, sshEndpoint));
@@ -129,6 +134,11 @@ final class NodeAdministration {
                 monitoring.diagnosis.dns(),
                 monitoring.diagnosis.probe(),
                 monitoring.diagnosis.portProbe(),
+                new BridgeSetupCommands.Parts(
+                        spaces,
+                        access.callBridges,
+                        config.data(),
+                        config.listen().component()),
                 new SshCommands.Parts(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
                 new NodeDrain(new NodeDrain.Dependencies(

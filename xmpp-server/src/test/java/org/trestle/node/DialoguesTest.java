@@ -81,7 +81,9 @@ final class DialoguesTest {
     private static @Nullable ConsoleCommand<?> command(CommandDispatcher commands, String line) {
         Invocation typed = invocation(line);
         List<String> words = new ArrayList<>(typed.arguments());
-        words.add(0, typed.program());
+        if (!typed.program().equals("trestle")) {
+            words.add(0, typed.program());
+        }
         return words.contains("help") || words.contains("--help") ? null : commands.find(words);
     }
 
@@ -142,6 +144,7 @@ final class DialoguesTest {
                 Files.writeString(data.resolve("token.pem"), pem("PUBLIC KEY", keys.getPublic()));
                 Files.writeString(data.resolve("token.key"), pem("PRIVATE KEY", keys.getPrivate()));
             }
+            case "a call with two participants in every space" -> FakeCalls.start(node);
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = TestClusterStatuses.full();

@@ -85,6 +85,8 @@ import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.spaces.BridgeSetupCommands;
+import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshConfig;
 import org.trestle.node.ssh.SshPortState;
@@ -374,6 +376,11 @@ final class FakeNode implements XmppControl, Membership {
         }
     }
 
+    SpaceServices spaces() {
+        return SpaceServices.of(
+                cluster(), () -> Instant.parse("2026-11-21T15:30:00Z"), random, () -> "https://xmpp1.example.com:8443");
+    }
+
     CommandDispatcher commands() {
         return Capabilities.commands(capabilities());
     }
@@ -400,6 +407,7 @@ final class FakeNode implements XmppControl, Membership {
                 dns,
                 probe,
                 ports,
+                new BridgeSetupCommands.Parts(spaces(), callBridges, data, 5223),
                 new SshCommands.Parts(
                         cluster(), operators, new SshAccess(tables), new SshPortState(new SshConfig(2222), data)),
                 new BackupCommands.Parts(

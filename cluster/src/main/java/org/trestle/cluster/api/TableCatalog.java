@@ -58,6 +58,13 @@ public final class TableCatalog {
             Map.entry("room-events", DURABLE_STATE),
             Map.entry("room-occupants", LIVE_STATE),
 
+            // Spaces and their calls.
+            Map.entry("spaces", CONFIGURATION),
+            Map.entry("space-addresses", CONFIGURATION),
+            Map.entry("guest-policy", CONFIGURATION),
+            Map.entry("space-hosts", LIVE_STATE),
+            Map.entry("calls", LIVE_STATE),
+
             // Jitsi Meet.
             Map.entry("jitsi", CONFIGURATION),
             Map.entry("jitsi-tokens", CONFIGURATION),

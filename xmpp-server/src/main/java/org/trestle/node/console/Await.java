@@ -15,6 +15,7 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.calls.space.SpaceException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
@@ -113,6 +114,9 @@ public final class Await {
         }
         if (failure instanceof CallBridgeException callBridge) {
             return new ConsoleException(callBridge.category(), String.valueOf(callBridge.getMessage()), callBridge);
+        }
+        if (failure instanceof SpaceException space) {
+            return new ConsoleException(space.category(), String.valueOf(space.getMessage()), space);
         }
         if (failure instanceof MembershipException) {
             return new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(failure.getMessage()), failure);

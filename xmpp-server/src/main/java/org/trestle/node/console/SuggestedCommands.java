@@ -13,6 +13,9 @@ final class SuggestedCommands {
     /** Matches a command after a double quote, or after a colon at the end of a sentence. */
     private static final Pattern SUGGESTED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
 
+    /** The command families that only the program {@code trestle} runs. */
+    private static final List<String> WITHOUT_PROGRAM = List.of("node", "space", "call", "bridge");
+
     private final CommandMatcher words;
 
     SuggestedCommands(CommandMatcher words) {
@@ -29,7 +32,7 @@ final class SuggestedCommands {
         boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");
         return SUGGESTED.matcher(text).replaceAll(found -> {
             String family = found.group(1);
-            boolean isProgram = family.equals("xmpp") || (hasAll && !family.equals("node"));
+            boolean isProgram = family.equals("xmpp") || (hasAll && !WITHOUT_PROGRAM.contains(family));
             boolean isCommand = !words.under(List.of(family, found.group(2))).isEmpty();
             return Matcher.quoteReplacement((isCommand && !isProgram ? "trestle " : "") + found.group());
         });

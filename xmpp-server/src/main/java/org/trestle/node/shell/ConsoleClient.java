@@ -45,6 +45,7 @@ public final class ConsoleClient {
             backup [--node DIR] COMMAND                backs up and restores the cluster
             support [--node DIR] COMMAND               collects diagnostics from all nodes
             syslog [--node DIR] COMMAND                the node's log and its syslog servers
+            trestle space|call|bridge COMMAND          spaces, their live calls, and the call bridge that hosts them
             trestle [--node DIR] COMMAND               any of these commands, and those that begin with "node"
             DIR is the node's data directory; default: $TRESTLE_NODE, then /var/lib/trestle
             Every program takes --version and help; the commands are:

@@ -114,7 +114,7 @@ public final class CallBridgeCommands implements Capability {
     }
 
     private CallBridgeView add(Request request) throws ConsoleException {
-        checkAddressIsFree(request.argument(0));
+        checkAddressIsFree(cluster, settings, request.argument(0));
         CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.add(request.argument(0)));
         return view(bridge, true, false);
     }
@@ -127,14 +127,15 @@ public final class CallBridgeCommands implements Capability {
         } catch (IllegalArgumentException unusable) {
             throw new ConsoleException(unusable.getMessage() + "; nothing was changed", unusable);
         }
-        checkAddressIsFree(request.argument(0));
+        checkAddressIsFree(cluster, settings, request.argument(0));
         CallBridge bridge = Await.appliedEverywhere(cluster, callBridges.addSecret(request.argument(0), secret));
         return Confirmation.of(
                 "callbridge " + bridge.name() + " has the secret with the fingerprint " + bridge.fingerprint());
     }
 
     /** Rejects a call bridge name whose address would collide with a served domain or a MUC service. */
-    private void checkAddressIsFree(String name) throws ConsoleException {
+    public static void checkAddressIsFree(Cluster cluster, SharedSettings settings, String name)
+            throws ConsoleException {
         List<String> domains =
                 settings.domains().stream().map(HostedDomain::name).toList();
         Set<String> rooms = RoomServices.all(cluster.tables(), domains);

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.server;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.feature.calls.space.SpaceStore;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
 import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
@@ -51,6 +53,7 @@ public final class DeletedNameCleanup implements AutoCloseable {
                 executor,
                 List.of(
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
+                        (keys, deleted) -> new SpaceStore(tables, new SecureRandom()).removeOwners(deleted),
                         new SubscriptionCleaner(tables, executor)::removeDeleted));
         this.subscriptions = List.of(
                 tables.watch(DeletedNames.TABLE, (before, after) -> schedule(Duration.ZERO)),

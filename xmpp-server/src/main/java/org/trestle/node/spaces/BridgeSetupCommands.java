@@ -1,0 +1,197 @@
+package org.trestle.node.spaces;
+
+import com.typesafe.config.ConfigUtil;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.callbridge.CallBridge;
+import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.NewFile;
+import org.trestle.node.xmpp.CallBridgeCommands;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.live.SpaceHost;
+
+/** The {@code bridge} commands, which configure the packaged call bridge and show the bridges that host spaces. */
+public final class BridgeSetupCommands implements Capability {
+    private static final String FILE_NAME = "bridge.conf";
+    private static final String SETUP =
+            "run \"bridge init\", then start the bridge with: systemctl enable --now trestle-bridge";
+
+    /**
+     * The dependencies of the commands.
+     *
+     * @param data this node's data directory
+     * @param componentPort this node's component port; the other nodes are assumed to use the same number
+     */
+    public record Parts(SpaceServices services, CallBridges callBridges, Path data, int componentPort) {}
+
+    private record HostView(SpaceHost host, List<LiveCall> calls) {}
+
+    private static final Fields<List<HostView>> STATUS = Fields.blocks(
+            "bridges",
+            Fields.<HostView>of()
+                    .with(
+                            "Call bridge",
+                            "bridge",
+                            Schema.TEXT,
+                            view -> view.host().domain())
+                    .with("Media", "media", Schema.TEXT, view -> view.host().media())
+                    .with(
+                            "Largest call",
+                            "capacity",
+                            Schema.NUMBER,
+                            view -> view.host().capacity())
+                    .with("Calls", "calls", Schema.NUMBER, view -> view.calls().size())
+                    .with(
+                            "Participants",
+                            "participants",
+                            Schema.NUMBER,
+                            view -> view.calls().stream()
+                                    .mapToInt(call -> call.members().size())
+                                    .sum()),
+            "no call bridge that hosts spaces is connected; " + SETUP);
+
+    private final Parts parts;
+    private final SpaceServices services;
+
+    public BridgeSetupCommands(Parts parts) {
+        this.parts = parts;
+        this.services = parts.services();
+    }
+
+    @Override
+    public String name() {
+        return "packaged call bridge";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<BridgeSetupCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "bridge init",
+                        "[<name>] [--output PATH] [--force]",
+                        "adds a call bridge for spaces and writes its configuration, for this host unless --output is given",
+                        BridgeSetupCommands::init),
+                CommandDefinition.readOnly(
+                        "bridge status",
+                        "",
+                        "lists the connected call bridges that host spaces",
+                        STATUS,
+                        BridgeSetupCommands::status));
+    }
+
+    @Override
+    public List<Finding> findings() {
+        if (!services.cluster().serving()
+                || !services.calls().hosts().available().isEmpty()
+                || services.spaces().list().isEmpty()) {
+            return List.of();
+        }
+        return List.of(new Finding(
+                Finding.Layer.SERVICE,
+                Set.of(),
+                "nobody can join a space, because no call bridge that hosts spaces is connected",
+                "if a bridge is configured, read its log with: journalctl -u trestle-bridge; otherwise " + SETUP));
+    }
+
+    private List<HostView> status(Request request) {
+        ReadBarrier.await(services.cluster(), request);
+        List<LiveCall> calls = services.calls().list();
+        return services.calls().hosts().available().stream()
+                .map(host -> new HostView(
+                        host,
+                        calls.stream()
+                                .filter(call -> call.bridge().equals(host.domain()))
+                                .toList()))
+                .toList();
+    }
+
+    private Confirmation init(Request request) throws ConsoleException, IOException {
+        SharedSettings settings = new SharedSettings(services.cluster().tables());
+        String domain = settings.domain();
+        if (domain == null) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "the server has no domain; set one with \"xmpp domain <domain>\" first");
+        }
+        String given = request.argumentOrNull(0);
+        String output = request.option("--output");
+        if (given == null && output != null) {
+            throw new ConsoleException(
+                    "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
+        }
+        ClusterStatus status = services.cluster().status();
+        String name = given != null ? given : defaultName(status);
+        NewFile file = output == null ? null : request.terminal().create(output, request.has("--force"));
+        CallBridge bridge = parts.callBridges().find(name);
+        if (bridge == null) {
+            CallBridgeCommands.checkAddressIsFree(services.cluster(), settings, name);
+            bridge = Await.appliedEverywhere(
+                    services.cluster(), parts.callBridges().add(name));
+        }
+        byte[] text = configuration(bridge, domain, status).getBytes(StandardCharsets.UTF_8);
+        String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
+        if (file != null) {
+            file.write(text, 0, text.length);
+            return Confirmation.of(
+                    written + file.finish(),
+                    "install it on the bridge's host as /var/lib/trestle/bridge.conf, readable only by the user trestle");
+        }
+        Path path = parts.data().resolve(FILE_NAME);
+        DurableFiles.write(path, text);
+        return Confirmation.of(written + path, "start the bridge with: systemctl enable --now trestle-bridge");
+    }
+
+    /** Each node's bridge has its own name, because only the newest connection of a name receives stanzas. */
+    private static String defaultName(ClusterStatus status) {
+        String node = status.peers().stream()
+                .filter(peer -> peer.id().equals(status.self()))
+                .map(ClusterStatus.Peer::name)
+                .findFirst()
+                .orElse("");
+        String name = "bridge-" + node.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+        return name.substring(0, Math.min(name.length(), 63)).replaceAll("-+$", "");
+    }
+
+    private String configuration(CallBridge bridge, String domain, ClusterStatus status) {
+        List<NodeAddress> nodes = new ArrayList<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            nodes.add(
+                    peer.id().equals(status.self()) ? 0 : nodes.size(),
+                    new NodeAddress(peer.cluster().host(), parts.componentPort()));
+        }
+        return "# Written by \"trestle bridge init\". Run that command again after you add or replace nodes.\n"
+                + "trestle.bridge {\n"
+                + "  domain = " + ConfigUtil.quoteString(bridge.name() + "." + domain) + "\n"
+                + "  secret = " + ConfigUtil.quoteString(bridge.secret().reveal()) + "\n"
+                + "  nodes = ["
+                + nodes.stream()
+                        .map(node -> ConfigUtil.quoteString(node.toString()))
+                        .collect(Collectors.joining(", "))
+                + "]\n}\n";
+    }
+}

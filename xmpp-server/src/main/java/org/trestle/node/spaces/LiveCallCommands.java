@@ -1,0 +1,159 @@
+package org.trestle.node.spaces;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DurationText;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.TerminalEscaper;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
+
+/** The {@code call} commands, which show and control the live calls in spaces. */
+public final class LiveCallCommands implements Capability {
+    private record CallView(
+            LiveCall call, String name, @Nullable String callId, boolean connected, int seconds) {}
+
+    private static final Fields<LiveCall.Member> MEMBER = Fields.<LiveCall.Member>of()
+            .with("name", Schema.TEXT, LiveCall.Member::name)
+            .with("account", Schema.TEXT, LiveCall.Member::account)
+            .with("owner", Schema.FLAG, LiveCall.Member::owner);
+
+    private static final Fields<CallView> SUMMARY = Fields.<CallView>of()
+            .with("Space", "name", Schema.TEXT, CallView::name)
+            .with("id", Schema.TEXT, view -> view.call().id())
+            .with("space", Schema.TEXT, view -> view.call().space())
+            .with("Call ID", "callId", Schema.TEXT, CallView::callId)
+            .with("Call bridge", "bridge", Schema.TEXT, view -> view.call().bridge())
+            .with("Bridge connected", "bridgeConnected", Schema.FLAG, CallView::connected)
+            .with("started", Schema.TEXT, view -> view.call().started().truncatedTo(ChronoUnit.SECONDS))
+            .with(
+                    "Duration",
+                    "durationSeconds",
+                    Schema.numberAs(seconds -> DurationText.format(Duration.ofSeconds(seconds))),
+                    CallView::seconds)
+            .with("Locked", "locked", Schema.FLAG, view -> view.call().locked())
+            .with(
+                    "Participants",
+                    "participants",
+                    Schema.NUMBER,
+                    view -> view.call().members().size())
+            .with("peakParticipants", Schema.NUMBER, view -> view.call().peak());
+
+    private static final Fields<CallView> DETAIL = SUMMARY.with(
+                    "members", Schema.list(MEMBER), view -> view.call().members())
+            .withText(view -> SUMMARY.text(view) + memberLines(view.call()));
+
+    private static final Fields<List<CallView>> LIST = Fields.blocks("calls", SUMMARY, "no live calls");
+
+    private final SpaceServices services;
+
+    public LiveCallCommands(SpaceServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public String name() {
+        return "live calls";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<LiveCallCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "call list", "", "lists the live calls in spaces", LIST, LiveCallCommands::list),
+                CommandDefinition.readOnly(
+                        "call show",
+                        "<space>",
+                        "shows the call in a space, with its participants",
+                        DETAIL,
+                        LiveCallCommands::show),
+                CommandDefinition.change(
+                        "call lock",
+                        "<space>",
+                        "admits no further participants to a call, except the owner",
+                        (commands, request) -> commands.lock(request, true)),
+                CommandDefinition.change(
+                        "call unlock",
+                        "<space>",
+                        "admits participants to a locked call again",
+                        (commands, request) -> commands.lock(request, false)),
+                CommandDefinition.change(
+                        "call end", "<space>", "ends a call for all participants", LiveCallCommands::end));
+    }
+
+    private static String memberLines(LiveCall call) {
+        StringBuilder text = new StringBuilder();
+        for (LiveCall.Member member : call.members()) {
+            String line = member.name() + " (" + member.account() + (member.owner() ? ", owner)" : ")");
+            text.append("  ").append(TerminalEscaper.of(line)).append('\n');
+        }
+        return text.toString();
+    }
+
+    private List<CallView> list(Request request) {
+        ReadBarrier.await(services.cluster(), request);
+        return services.calls().list().stream().map(this::view).toList();
+    }
+
+    private CallView show(Request request) throws ConsoleException {
+        ReadBarrier.await(services.cluster(), request);
+        return view(resolve(request));
+    }
+
+    private Confirmation lock(Request request, boolean locked) throws ConsoleException {
+        LiveCall call =
+                Await.appliedEverywhere(services.cluster(), services.calls().lock(resolve(request), locked));
+        return Confirmation.of("the call in " + view(call).name() + " is " + (locked ? "locked" : "unlocked"));
+    }
+
+    private Confirmation end(Request request) throws ConsoleException {
+        LiveCall call = resolve(request);
+        Await.appliedEverywhere(services.cluster(), services.calls().end(call));
+        return Confirmation.of("the call in " + view(call).name() + " has ended");
+    }
+
+    /** The argument is the ID of a call, or identifies its space. */
+    private LiveCall resolve(Request request) throws ConsoleException {
+        LiveCall call = services.calls().find(request.argument(0));
+        if (call != null) {
+            return call;
+        }
+        Space space = services.resolve(request.argument(0));
+        call = services.calls().inSpace(space.id());
+        if (call == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING,
+                    "there is no call in " + space.displayName() + "; \"call list\" shows the live calls");
+        }
+        return call;
+    }
+
+    private CallView view(LiveCall call) {
+        Space space = services.spaces().find(call.space());
+        long seconds =
+                Duration.between(call.started(), services.clock().instant()).toSeconds();
+        return new CallView(
+                call,
+                space == null ? call.space() : space.displayName(),
+                space == null ? null : space.get(SpaceField.CALL_ID),
+                services.calls().hosts().available(call.bridge()) != null,
+                (int) Math.max(0, seconds));
+    }
+}

@@ -1,0 +1,261 @@
+package org.trestle.node.spaces;
+
+import java.text.Normalizer;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.Usage;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.SpaceStore.Generate;
+
+/** The {@code space} commands, which manage spaces and the guest policy. */
+public final class SpaceCommands implements Capability {
+    private static final String FIELD_OPTIONS =
+            "[--call-id ID] [--passcode PASSWORD] [--owner JID] [--uri URI] [--secondary-uri URI] [--guests SWITCH]";
+    private static final String NEW_LINK = "--new-link";
+    private static final int MAX_DERIVED_URI_CHARS = 64;
+    private static final Map<String, SpaceField> TEXT_OPTIONS = Map.of(
+            "--name", SpaceField.NAME,
+            "--call-id", SpaceField.CALL_ID,
+            "--passcode", SpaceField.PASSCODE,
+            "--owner", SpaceField.OWNER_JID,
+            "--uri", SpaceField.URI,
+            "--secondary-uri", SpaceField.SECONDARY_URI);
+
+    /** A space for display. The link is null unless secrets are shown, and the call is null unless one is live. */
+    private record SpaceView(
+            Space space, @Nullable String link, @Nullable LiveCall call) {
+        @Nullable
+        String get(SpaceField field) {
+            return space.get(field);
+        }
+
+        @Nullable
+        String secret(SpaceField field) {
+            return link == null ? null : space.get(field);
+        }
+    }
+
+    private record PolicyView(GuestPolicy policy, String page) {}
+
+    private static final Fields<SpaceView> FIELDS = Fields.<SpaceView>of()
+            .with("Space", "name", Schema.TEXT, view -> view.space().displayName())
+            .with("ID", "id", Schema.TEXT, view -> view.space().id())
+            .with("URI", "uri", Schema.TEXT, view -> view.get(SpaceField.URI))
+            .optional("Secondary URI", "secondaryUri", Schema.TEXT, view -> view.get(SpaceField.SECONDARY_URI))
+            .with("Call ID", "callId", Schema.TEXT, view -> view.get(SpaceField.CALL_ID))
+            .with("Has passcode", "hasPasscode", Schema.FLAG, view -> view.get(SpaceField.PASSCODE) != null)
+            .optional("Passcode", "passcode", Schema.TEXT, view -> view.secret(SpaceField.PASSCODE))
+            .with("Owner", "owner", Schema.TEXT, view -> view.get(SpaceField.OWNER_JID))
+            .with("Admits guests", "guests", Schema.FLAG, view -> view.space().admitsNonMembers())
+            .optional("Participants", "participants", Schema.NUMBER, view -> participants(view.call()))
+            .optional("secret", Schema.TEXT, view -> view.secret(SpaceField.SECRET))
+            .optional("Join link", "link", Schema.TEXT, SpaceView::link);
+
+    private static final Fields<List<SpaceView>> LIST =
+            Fields.blocks("spaces", FIELDS, "no spaces; add one with \"space add <name>\"");
+
+    private static final Fields<PolicyView> POLICY = Fields.<PolicyView>of()
+            .with("Join page", "page", Schema.TEXT, PolicyView::page)
+            .with("url", Schema.TEXT, view -> view.policy().url())
+            .with(
+                    "Joining by call ID",
+                    "callIds",
+                    Schema.FLAG,
+                    view -> view.policy().allowsIdEntry() && view.policy().resolveCoSpaceCallIds())
+            .with("Joining by link", "links", Schema.FLAG, view -> view.policy().allowWeblinkAccess())
+            .with(
+                    "Sign-in offered",
+                    "signIn",
+                    Schema.FLAG,
+                    view -> view.policy().showSignIn());
+
+    private final SpaceServices services;
+
+    public SpaceCommands(SpaceServices services) {
+        this.services = services;
+    }
+
+    @Override
+    public String name() {
+        return "spaces";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<SpaceCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "space add",
+                        "<name> " + FIELD_OPTIONS,
+                        "adds a space, and prints its call ID and join link",
+                        FIELDS,
+                        SpaceCommands::add),
+                CommandDefinition.readOnly(
+                        "space list", "[--show-secrets]", "lists the spaces", LIST, SpaceCommands::list),
+                CommandDefinition.change(
+                        "space show",
+                        "<space>",
+                        "shows a space, given by name, call ID or URI, with its passcode and join link",
+                        FIELDS,
+                        SpaceCommands::show),
+                CommandDefinition.change(
+                        "space set",
+                        "<space> [--name NAME] " + FIELD_OPTIONS + " [--new-link]",
+                        "changes a space; the value none unsets a field, and --new-link invalidates the join link",
+                        FIELDS,
+                        SpaceCommands::set),
+                CommandDefinition.change(
+                        "space del", "<space>", "deletes a space and ends its call", SpaceCommands::del),
+                CommandDefinition.readOnly(
+                        "space policy", "", "shows how guests may join spaces", POLICY, SpaceCommands::policy),
+                CommandDefinition.change(
+                        "space policy set",
+                        "[--url URL] [--call-ids SWITCH] [--links SWITCH] [--sign-in SWITCH]",
+                        "sets the address in join links, and turns each way of joining on or off",
+                        POLICY,
+                        SpaceCommands::setPolicy));
+    }
+
+    private static @Nullable Integer participants(@Nullable LiveCall call) {
+        return call == null ? null : call.members().size();
+    }
+
+    private SpaceView add(Request request) throws ConsoleException {
+        String name = request.argument(0);
+        if (name.isBlank()) {
+            throw new ConsoleException("the name of the space is empty; nothing was changed");
+        }
+        Map<SpaceField, String> values = values(request);
+        values.put(SpaceField.NAME, name);
+        values.putIfAbsent(SpaceField.URI, derivedUri(name));
+        Generate generate = new Generate(!values.containsKey(SpaceField.CALL_ID), false);
+        Space space =
+                Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate));
+        if (!request.batch() && services.calls().hosts().available().isEmpty()) {
+            request.progress("no call bridge is connected, so nobody can join yet; see \"trestle bridge status\"");
+        }
+        return view(space, true);
+    }
+
+    /** Derives a URI from a name. It is empty if the name has no Latin letters or digits, or if the URI is in use. */
+    private String derivedUri(String name) {
+        String uri = Normalizer.normalize(name, Normalizer.Form.NFKD)
+                .replaceAll("\\p{M}", "")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", ".")
+                .replaceAll("^\\.|\\.$", "");
+        return uri.length() <= MAX_DERIVED_URI_CHARS && services.spaces().findByUri(uri) == null ? uri : "";
+    }
+
+    private List<SpaceView> list(Request request) {
+        ReadBarrier.await(services.cluster(), request);
+        return services.spaces().list().stream()
+                .map(space -> view(space, request.has(Usage.SHOW_SECRETS)))
+                .toList();
+    }
+
+    private SpaceView show(Request request) throws ConsoleException {
+        ReadBarrier.await(services.cluster(), request);
+        return view(services.resolve(request.argument(0)), true);
+    }
+
+    private SpaceView set(Request request) throws ConsoleException {
+        Space space = services.resolve(request.argument(0));
+        Map<SpaceField, String> changes = values(request);
+        if (changes.isEmpty() && !request.has(NEW_LINK)) {
+            throw new ConsoleException("no option says what to change; \"space set --help\" lists them");
+        }
+        Generate generate = new Generate(false, request.has(NEW_LINK));
+        return view(
+                Await.appliedEverywhere(services.cluster(), services.spaces().change(space.id(), changes, generate)),
+                true);
+    }
+
+    private Confirmation del(Request request) throws ConsoleException {
+        Space space = services.resolve(request.argument(0));
+        Await.appliedEverywhere(services.cluster(), services.spaces().delete(space.id()));
+        return Confirmation.of("space " + space.displayName() + " deleted");
+    }
+
+    private PolicyView policy(Request request) {
+        ReadBarrier.await(services.cluster(), request);
+        return new PolicyView(services.policy().get(), services.links().page());
+    }
+
+    private PolicyView setPolicy(Request request) throws ConsoleException {
+        Map<String, String> changes = new HashMap<>();
+        String url = request.option("--url");
+        if (url != null) {
+            changes.put(GuestPolicy.URL, orEmpty(url));
+        }
+        if (request.has("--call-ids")) {
+            changes.put(GuestPolicy.ID_ENTRY_MODE, isOn(request, "--call-ids") ? "secure" : "disabled");
+            changes.put(GuestPolicy.RESOLVE_CALL_IDS, "true");
+        }
+        if (request.has("--links")) {
+            changes.put(GuestPolicy.ALLOW_WEBLINK_ACCESS, String.valueOf(isOn(request, "--links")));
+        }
+        if (request.has("--sign-in")) {
+            changes.put(GuestPolicy.SHOW_SIGN_IN, String.valueOf(isOn(request, "--sign-in")));
+        }
+        if (changes.isEmpty()) {
+            throw new ConsoleException("no option says what to change; \"space policy set --help\" lists them");
+        }
+        GuestPolicy policy =
+                Await.appliedEverywhere(services.cluster(), services.policy().change(changes));
+        return new PolicyView(policy, services.links().page());
+    }
+
+    private static Map<SpaceField, String> values(Request request) throws ConsoleException {
+        Map<SpaceField, String> values = new EnumMap<>(SpaceField.class);
+        TEXT_OPTIONS.forEach((option, field) -> {
+            String value = request.option(option);
+            if (value != null) {
+                values.put(field, orEmpty(value));
+            }
+        });
+        if (request.has("--guests")) {
+            values.put(SpaceField.NON_MEMBER_ACCESS, String.valueOf(isOn(request, "--guests")));
+        }
+        return values;
+    }
+
+    private static String orEmpty(String value) {
+        return value.equalsIgnoreCase("none") ? "" : value;
+    }
+
+    private static boolean isOn(Request request, String option) throws ConsoleException {
+        return switch (String.valueOf(request.option(option)).toLowerCase(Locale.ROOT)) {
+            case "on", "true", "yes", "enable" -> true;
+            case "off", "false", "no", "disable" -> false;
+            default -> throw new ConsoleException(option + " must be on or off; nothing was changed");
+        };
+    }
+
+    private SpaceView view(Space space, boolean secrets) {
+        return new SpaceView(
+                space,
+                secrets ? services.links().link(space) : null,
+                services.calls().inSpace(space.id()));
+    }
+}

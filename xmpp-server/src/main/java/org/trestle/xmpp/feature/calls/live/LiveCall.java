@@ -1,0 +1,127 @@
+package org.trestle.xmpp.feature.calls.live;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.cluster.api.ByteFormat;
+
+/**
+ * The call in a space. The row is also the claim that makes exactly one call bridge its host.
+ *
+ * @param id a UUID that stays the same when the call moves to another bridge
+ * @param space the ID of the space
+ * @param bridge the domain of the call bridge that hosts the call
+ * @param lastUsed when the participants last changed, or someone was admitted to the empty call
+ * @param locked whether only the owner and returning participants are admitted
+ * @param peak the highest number of simultaneous participants
+ * @param members the participants, as the bridge last reported them
+ * @param removed the accounts that the owner has removed, which are not admitted again; the oldest is first
+ */
+public record LiveCall(
+        String id,
+        String space,
+        String bridge,
+        Instant started,
+        Instant lastUsed,
+        boolean locked,
+        int peak,
+        List<Member> members,
+        List<String> removed) {
+    /** The maximum number of participants that a bridge may report. */
+    public static final int MAX_MEMBERS = 100;
+
+    private static final int MAX_REMOVED = 100;
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /**
+     * A participant.
+     *
+     * @param account the bare JID
+     * @param name the display name that the participant chose
+     */
+    public record Member(String account, String name, boolean owner) {}
+
+    public LiveCall {
+        members = List.copyOf(members);
+        removed = List.copyOf(removed);
+    }
+
+    /** Returns the JID at which the participants reach the call. */
+    public String jid() {
+        return id + "@" + bridge;
+    }
+
+    public boolean hasMember(String account) {
+        return members.stream().anyMatch(member -> member.account().equals(account));
+    }
+
+    public LiveCall withLocked(boolean value) {
+        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed);
+    }
+
+    public LiveCall withMembers(List<Member> value, Instant now) {
+        return value.equals(members)
+                ? this
+                : new LiveCall(id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed);
+    }
+
+    public LiveCall withRemoved(String account) {
+        if (removed.contains(account)) {
+            return this;
+        }
+        List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
+        more.add(account);
+        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more);
+    }
+
+    LiveCall hostedBy(String domain, Instant now) {
+        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed);
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeUTF(id);
+            out.writeUTF(space);
+            out.writeUTF(bridge);
+            out.writeLong(started.toEpochMilli());
+            out.writeLong(lastUsed.toEpochMilli());
+            out.writeBoolean(locked);
+            out.writeInt(peak);
+            out.writeInt(members.size());
+            for (Member member : members) {
+                out.writeUTF(member.account());
+                out.writeUTF(member.name());
+                out.writeBoolean(member.owner());
+            }
+            out.writeInt(removed.size());
+            for (String account : removed) {
+                out.writeUTF(account);
+            }
+        });
+    }
+
+    static LiveCall decode(byte[] row) {
+        return FORMAT.read(
+                row,
+                in -> new LiveCall(
+                        in.readUTF(),
+                        in.readUTF(),
+                        in.readUTF(),
+                        Instant.ofEpochMilli(in.readLong()),
+                        Instant.ofEpochMilli(in.readLong()),
+                        in.readBoolean(),
+                        in.readInt(),
+                        list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
+                        list(in, each -> each.readUTF())));
+    }
+
+    private static <T> List<T> list(DataInputStream in, ByteFormat.Reader<T> element) throws IOException {
+        List<T> all = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            all.add(element.read(in));
+        }
+        return all;
+    }
+}

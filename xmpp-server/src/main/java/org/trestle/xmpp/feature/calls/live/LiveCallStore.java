@@ -1,0 +1,193 @@
+package org.trestle.xmpp.feature.calls.live;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.calls.space.RandomIds;
+import org.trestle.xmpp.feature.calls.space.SpaceException;
+
+/**
+ * Stores the live calls, keyed by the ID of their space. Every write is conditional on the row that was read, so a space has
+ * at most one call and that call has one host. A bridge learns of changes at its next heartbeat. Stages fail with
+ * {@link SpaceException} or with the failure of the commit. An instance has no state of its own. Thread-safe.
+ */
+public final class LiveCallStore {
+    /** A call ends when it has had no participants for this long. */
+    public static final Duration EMPTY_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final String TABLE = "calls";
+    private static final int MAX_ATTEMPTS = 20;
+
+    /** An admission to an empty call postpones its end, with at most one commit in this time. */
+    private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
+
+    private final Tables tables;
+    private final SpaceHostStore hosts;
+    private final InstantSource clock;
+    private final SecureRandom random;
+
+    public LiveCallStore(Cluster cluster, InstantSource clock, SecureRandom random) {
+        this.tables = cluster.tables();
+        this.hosts = new SpaceHostStore(cluster);
+        this.clock = clock;
+        this.random = random;
+    }
+
+    public SpaceHostStore hosts() {
+        return hosts;
+    }
+
+    /** Returns all calls; the oldest is first. */
+    public List<LiveCall> list() {
+        return tables.rows(TABLE).stream()
+                .map(row -> LiveCall.decode(row.value()))
+                .sorted(Comparator.comparing(LiveCall::started))
+                .toList();
+    }
+
+    /** Returns the call in the space with this ID, or null. */
+    public @Nullable LiveCall inSpace(String space) {
+        Row row = tables.get(TABLE, space);
+        return row == null ? null : LiveCall.decode(row.value());
+    }
+
+    /** Returns the call with this ID, or null. It scans all calls. */
+    public @Nullable LiveCall find(String id) {
+        return list().stream().filter(call -> call.id().equals(id)).findFirst().orElse(null);
+    }
+
+    /**
+     * Returns the call in a space, and starts it if there is none. A call whose bridge is lost moves to another bridge. Fails
+     * with {@link ErrorCategory#BUSY} if no bridge can host the call. The caller must have checked that the space exists.
+     */
+    public CompletionStage<LiveCall> start(String space) {
+        return write(space, 1, call -> {
+                    Instant now = clock.instant();
+                    return call == null
+                            ? new LiveCall(
+                                    RandomIds.uuid(random),
+                                    space,
+                                    leastBusyHost(),
+                                    now,
+                                    now,
+                                    false,
+                                    0,
+                                    List.of(),
+                                    List.of())
+                            : hosted(call);
+                })
+                .thenApply(Objects::requireNonNull);
+    }
+
+    /** Like {@link #start}, but fails with {@link ErrorCategory#MISSING} if this call has ended. */
+    public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
+        return update(call, this::hosted);
+    }
+
+    private LiveCall hosted(LiveCall call) {
+        Instant now = clock.instant();
+        if (hosts.available(call.bridge()) == null) {
+            return call.hostedBy(leastBusyHost(), now);
+        }
+        return call.members().isEmpty() && call.lastUsed().plus(TOUCH_INTERVAL).isBefore(now)
+                ? call.hostedBy(call.bridge(), now)
+                : call;
+    }
+
+    private String leastBusyHost() {
+        Map<String, Long> load =
+                list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
+        List<SpaceHost> available = hosts.available();
+        return available.stream()
+                .map(SpaceHost::domain)
+                .filter(domain -> load.getOrDefault(domain, 0L) < SpaceHost.MAX_CALLS)
+                .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
+                .orElseThrow(() -> new SpaceException(
+                        ErrorCategory.BUSY,
+                        available.isEmpty()
+                                ? "no call bridge that hosts spaces is connected (\"bridge status\")"
+                                : "every call bridge has reached its limit of " + SpaceHost.MAX_CALLS + " calls"));
+    }
+
+    public CompletionStage<LiveCall> lock(LiveCall call, boolean locked) {
+        return update(call, current -> current.withLocked(locked));
+    }
+
+    /** Applies a function to the current row of a call. Fails with {@link ErrorCategory#MISSING} if the call has ended. */
+    public CompletionStage<LiveCall> update(LiveCall call, UnaryOperator<LiveCall> change) {
+        return write(call.space(), 1, current -> change.apply(same(call, current)))
+                .thenApply(Objects::requireNonNull);
+    }
+
+    /** Ends a call. Fails with {@link ErrorCategory#MISSING} if it has already ended. */
+    public CompletionStage<Void> end(LiveCall call) {
+        return endIf(call, current -> true);
+    }
+
+    /** Ends a call if it has been empty for {@link #EMPTY_TIMEOUT}. */
+    public CompletionStage<Void> endIfIdle(LiveCall call) {
+        return endIf(call, this::isIdle);
+    }
+
+    public boolean isIdle(LiveCall call) {
+        return call.members().isEmpty() && call.lastUsed().plus(EMPTY_TIMEOUT).isBefore(clock.instant());
+    }
+
+    private CompletionStage<Void> endIf(LiveCall call, Predicate<LiveCall> condition) {
+        return write(call.space(), 1, current -> condition.test(same(call, current)) ? null : current)
+                .thenAccept(remaining -> {});
+    }
+
+    private static LiveCall same(LiveCall expected, @Nullable LiveCall current) {
+        if (current == null || !current.id().equals(expected.id())) {
+            throw new SpaceException(ErrorCategory.MISSING, "the call has ended");
+        }
+        return current;
+    }
+
+    /** Replaces a row with the result of {@code change}, in which null stands for a missing row. */
+    private CompletionStage<@Nullable LiveCall> write(
+            String space, int attempt, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
+        Row row = tables.get(TABLE, space);
+        LiveCall before = row == null ? null : LiveCall.decode(row.value());
+        LiveCall after;
+        try {
+            after = change.apply(before);
+        } catch (SpaceException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+        if (Objects.equals(before, after)) {
+            return CompletableFuture.completedFuture(after);
+        }
+        long version = row == null ? Change.ABSENT : row.version();
+        Change.Builder write = after == null
+                ? Change.of().delete(TABLE, space, version)
+                : Change.of().put(TABLE, space, after.encode(), version);
+        return tables.commit(write.build()).thenCompose(outcome -> {
+            if (outcome.applied()) {
+                return CompletableFuture.completedFuture(after);
+            }
+            return attempt < MAX_ATTEMPTS
+                    ? write(space, attempt + 1, change)
+                    : CompletableFuture.failedFuture(
+                            new SpaceException(ErrorCategory.BUSY, "the call was changed concurrently; try again"));
+        });
+    }
+}

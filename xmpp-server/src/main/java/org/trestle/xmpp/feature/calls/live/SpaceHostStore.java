@@ -1,0 +1,59 @@
+package org.trestle.xmpp.feature.calls.live;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+
+/**
+ * Stores which call bridges can host spaces. A bridge is available while it has a row here and a connection to a node. The
+ * node that receives its heartbeats deletes the row when they stop. An instance has no state of its own. Thread-safe.
+ */
+public final class SpaceHostStore {
+    private static final String TABLE = "space-hosts";
+
+    private final Cluster cluster;
+
+    public SpaceHostStore(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Returns the available bridges, ordered by domain. */
+    public List<SpaceHost> available() {
+        return cluster.tables().rows(TABLE).stream()
+                .filter(row -> cluster.directory().active(row.key()) != null)
+                .map(row -> SpaceHost.decode(row.value()))
+                .toList();
+    }
+
+    /** Returns the bridge with this domain, or null if it is not available. */
+    public @Nullable SpaceHost available(String domain) {
+        Row row = cluster.tables().get(TABLE, domain);
+        return row == null || cluster.directory().active(domain) == null ? null : SpaceHost.decode(row.value());
+    }
+
+    /** Records a bridge. Nothing is committed if its row is already up to date. */
+    public CompletionStage<?> register(SpaceHost host) {
+        Row row = cluster.tables().get(TABLE, host.domain());
+        return row != null && SpaceHost.decode(row.value()).equals(host)
+                ? CompletableFuture.completedFuture(null)
+                : cluster.tables()
+                        .commit(Change.of()
+                                .put(TABLE, host.domain(), host.encode())
+                                .build());
+    }
+
+    /** Deletes the row of a bridge, unless the bridge has since restarted or moved its heartbeats to another node. */
+    public CompletionStage<?> unregister(SpaceHost host) {
+        Row row = cluster.tables().get(TABLE, host.domain());
+        return row == null || !SpaceHost.decode(row.value()).equals(host)
+                ? CompletableFuture.completedFuture(null)
+                : cluster.tables()
+                        .commit(Change.of()
+                                .delete(TABLE, host.domain(), row.version())
+                                .build());
+    }
+}

@@ -1,0 +1,62 @@
+package org.trestle.xmpp.feature.calls.space;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A permanent address for calls, with the credentials that admit a guest.
+ *
+ * @param id a UUID that never changes
+ * @param values the fields that are set
+ */
+public record Space(String id, Map<SpaceField, String> values) {
+    public Space {
+        Map<SpaceField, String> ordered = new EnumMap<>(SpaceField.class);
+        ordered.putAll(values);
+        ordered.values().removeIf(String::isEmpty);
+        values = Collections.unmodifiableMap(ordered);
+    }
+
+    /** Returns the value of a field, or null if it is not set. */
+    public @Nullable String get(SpaceField field) {
+        return values.get(field);
+    }
+
+    /** Returns the name to display. A space without a name is shown by its URI, call ID or ID. */
+    public String displayName() {
+        return values.getOrDefault(SpaceField.NAME, values.getOrDefault(SpaceField.URI, joinId()));
+    }
+
+    /** Returns the identifier in the join link: the call ID, or the ID if the space has no call ID. */
+    public String joinId() {
+        return values.getOrDefault(SpaceField.CALL_ID, id);
+    }
+
+    /** Returns whether anyone other than the owner may join. */
+    public boolean admitsNonMembers() {
+        return !"false".equals(get(SpaceField.NON_MEMBER_ACCESS));
+    }
+
+    public boolean isOwnedBy(String account) {
+        return account.equals(get(SpaceField.OWNER_JID));
+    }
+
+    /** Returns whether a field is set to the typed value. The comparison takes constant time. */
+    public boolean matches(SpaceField field, String typed) {
+        String value = get(field);
+        return value != null
+                && MessageDigest.isEqual(
+                        field.normalize(typed).getBytes(StandardCharsets.UTF_8),
+                        value.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Omits the passcode and the link secret. */
+    @Override
+    public String toString() {
+        return "Space[" + id + "]";
+    }
+}

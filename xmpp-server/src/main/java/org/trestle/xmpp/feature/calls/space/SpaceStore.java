@@ -1,0 +1,281 @@
+package org.trestle.xmpp.feature.calls.space;
+
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableException;
+
+/**
+ * Stores the spaces of the cluster. Each call ID and URI has an index row that is written in the same change as its space, so
+ * that two nodes cannot assign one value twice. Stages fail with {@link SpaceException} or with the failure of the commit.
+ * An instance has no state of its own. Thread-safe.
+ */
+public final class SpaceStore {
+    public static final int MAX_SPACES = 20_000;
+
+    private static final Logger log = LoggerFactory.getLogger(SpaceStore.class);
+    private static final String TABLE = "spaces";
+    private static final String INDEX = "space-addresses";
+    private static final String USERS = "users";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final int MAX_ATTEMPTS = 10;
+    private static final int SECRET_BYTES = 16;
+    private static final int CALL_ID_DIGITS = 9;
+
+    private final Tables tables;
+    private final SecureRandom random;
+
+    /** The values that a change asks the store to generate. */
+    public record Generate(boolean callIdIfMissing, boolean newSecret) {
+        public static final Generate NOTHING = new Generate(false, false);
+    }
+
+    public SpaceStore(Tables tables, SecureRandom random) {
+        this.tables = tables;
+        this.random = random;
+    }
+
+    /** Returns all spaces, ordered by name. */
+    public List<Space> list() {
+        return tables.rows(TABLE).stream()
+                .map(SpaceStore::decode)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(Space::displayName, String.CASE_INSENSITIVE_ORDER))
+                .toList();
+    }
+
+    /** Returns the space with this ID, or null. */
+    public @Nullable Space find(String id) {
+        return decode(tables.get(TABLE, id));
+    }
+
+    public @Nullable Space findByCallId(String callId) {
+        return findIndexed(SpaceField.CALL_ID, callId);
+    }
+
+    /** Returns the space with this URI or secondary URI, or null. */
+    public @Nullable Space findByUri(String uri) {
+        return findIndexed(SpaceField.URI, uri);
+    }
+
+    private @Nullable Space findIndexed(SpaceField field, String typed) {
+        Row entry = tables.get(INDEX, indexKey(field, field.normalize(typed)));
+        return entry == null ? null : find(FORMAT.read(entry.value(), in -> in.readUTF()));
+    }
+
+    /** Adds a space. No field is mandatory, and a link secret is generated unless one is given. */
+    public CompletionStage<Space> add(Map<SpaceField, String> values, Generate generate) {
+        return retrying(1, () -> {
+            if (tables.image().size(TABLE) >= MAX_SPACES) {
+                throw new SpaceException(
+                        ErrorCategory.CONFLICT,
+                        "there are " + MAX_SPACES + " spaces, which is the limit; delete one first");
+            }
+            return write(new Space(RandomIds.uuid(random), Map.of()), Change.ABSENT, values, generate);
+        });
+    }
+
+    /** Updates a space. An empty value unsets a field, and fields that are not mentioned are unchanged. */
+    public CompletionStage<Space> change(String id, Map<SpaceField, String> changes, Generate generate) {
+        return retrying(1, () -> {
+            Row row = existing(id);
+            return write(readable(row), row.version(), changes, generate);
+        });
+    }
+
+    /** Deletes a space. Its call bridge ends a live call at its next heartbeat. */
+    public CompletionStage<Space> delete(String id) {
+        return retrying(1, () -> {
+            Row row = existing(id);
+            Space space = readable(row);
+            Change.Builder change = Change.of().delete(TABLE, id, row.version());
+            indexKeys(space).keySet().forEach(key -> change.delete(INDEX, key));
+            return new Write(space, change.build());
+        });
+    }
+
+    /** Unsets the owner wherever it is a deleted account, so that a later account of the same name owns nothing. */
+    public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
+        List<CompletableFuture<?>> changes = new ArrayList<>();
+        tables.batch(() -> {
+            for (Space listed : list()) {
+                if (hasDeletedOwner(listed, deleted)) {
+                    changes.add(retrying(1, () -> {
+                                Row row = existing(listed.id());
+                                Space space = readable(row);
+                                Map<SpaceField, String> unset =
+                                        hasDeletedOwner(space, deleted) ? Map.of(SpaceField.OWNER_JID, "") : Map.of();
+                                return write(space, row.version(), unset, Generate.NOTHING);
+                            })
+                            .toCompletableFuture());
+                }
+            }
+        });
+        return CompletableFuture.allOf(changes.toArray(CompletableFuture<?>[]::new));
+    }
+
+    private static boolean hasDeletedOwner(Space space, Predicate<String> deleted) {
+        String owner = space.get(SpaceField.OWNER_JID);
+        return owner != null && deleted.test(owner);
+    }
+
+    private record Write(Space result, Change change) {}
+
+    private CompletionStage<Space> retrying(int attempt, Supplier<Write> prepare) {
+        Write write;
+        try {
+            write = prepare.get();
+        } catch (SpaceException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+        return tables.commit(write.change()).thenCompose(outcome -> {
+            if (outcome.applied()) {
+                return CompletableFuture.completedFuture(write.result());
+            }
+            return attempt < MAX_ATTEMPTS
+                    ? retrying(attempt + 1, prepare)
+                    : CompletableFuture.failedFuture(
+                            new SpaceException(ErrorCategory.BUSY, "the space was changed concurrently; try again"));
+        });
+    }
+
+    private Write write(Space before, long version, Map<SpaceField, String> changes, Generate generate) {
+        Map<SpaceField, String> values = new EnumMap<>(SpaceField.class);
+        values.putAll(before.values());
+        changes.forEach((field, typed) -> values.put(field, field.validate(typed)));
+        values.values().removeIf(String::isEmpty);
+        String owner = values.get(SpaceField.OWNER_JID);
+        if (owner != null && changes.containsKey(SpaceField.OWNER_JID) && tables.get(USERS, owner) == null) {
+            throw new SpaceException(
+                    ErrorCategory.INVALID,
+                    SpaceField.OWNER_JID.apiName(),
+                    "the owner " + owner + " has no account; add it with \"xmpp user add " + owner + "\"");
+        }
+        if (generate.callIdIfMissing()) {
+            values.computeIfAbsent(SpaceField.CALL_ID, field -> unusedCallId());
+        }
+        if (generate.newSecret() || !values.containsKey(SpaceField.SECRET)) {
+            byte[] secret = new byte[SECRET_BYTES];
+            random.nextBytes(secret);
+            values.put(
+                    SpaceField.SECRET, Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
+        }
+        Space after = new Space(before.id(), values);
+        Change.Builder change = Change.of().put(TABLE, after.id(), encode(after), version);
+        updateIndex(change, before, after);
+        return new Write(after, change.build());
+    }
+
+    private void updateIndex(Change.Builder change, Space before, Space after) {
+        Map<String, SpaceField> old = indexKeys(before);
+        Map<String, SpaceField> current = indexKeys(after);
+        old.keySet().stream().filter(key -> !current.containsKey(key)).forEach(key -> change.delete(INDEX, key));
+        current.forEach((key, field) -> {
+            if (old.containsKey(key)) {
+                return;
+            }
+            if (tables.get(INDEX, key) != null) {
+                throw new SpaceException(
+                        ErrorCategory.CONFLICT,
+                        field.apiName(),
+                        "another space has the " + field.label() + " " + after.get(field) + " (\"space show "
+                                + after.get(field) + "\"); nothing was changed");
+            }
+            change.put(INDEX, key, FORMAT.write(out -> out.writeUTF(after.id())), Change.ABSENT);
+        });
+    }
+
+    private static Map<String, SpaceField> indexKeys(Space space) {
+        Map<String, SpaceField> keys = new LinkedHashMap<>();
+        for (SpaceField field : List.of(SpaceField.URI, SpaceField.SECONDARY_URI, SpaceField.CALL_ID)) {
+            String value = space.get(field);
+            if (value != null) {
+                keys.putIfAbsent(indexKey(field, value), field);
+            }
+        }
+        return keys;
+    }
+
+    private static String indexKey(SpaceField field, String value) {
+        return (field == SpaceField.CALL_ID ? "call/" : "uri/") + value;
+    }
+
+    private String unusedCallId() {
+        while (true) {
+            StringBuilder id = new StringBuilder().append(1 + random.nextInt(9));
+            while (id.length() < CALL_ID_DIGITS) {
+                id.append(random.nextInt(10));
+            }
+            if (tables.get(INDEX, indexKey(SpaceField.CALL_ID, id.toString())) == null) {
+                return id.toString();
+            }
+        }
+    }
+
+    private Row existing(String id) {
+        Row row = tables.get(TABLE, id);
+        if (row == null) {
+            throw new SpaceException(ErrorCategory.MISSING, "there is no space with this ID");
+        }
+        return row;
+    }
+
+    private static Space readable(Row row) {
+        Space space = decode(row);
+        if (space == null) {
+            throw new SpaceException(ErrorCategory.CONFLICT, "this node cannot read the space; its log has the reason");
+        }
+        return space;
+    }
+
+    private static byte[] encode(Space space) {
+        return FORMAT.write(out -> {
+            out.writeInt(space.values().size());
+            for (Map.Entry<SpaceField, String> value : space.values().entrySet()) {
+                out.writeUTF(value.getKey().apiName());
+                out.writeUTF(value.getValue());
+            }
+        });
+    }
+
+    /** Decodes a row and ignores fields that only a later version knows. */
+    private static @Nullable Space decode(@Nullable Row row) {
+        if (row == null) {
+            return null;
+        }
+        try {
+            return FORMAT.read(row.value(), in -> {
+                Map<SpaceField, String> values = new EnumMap<>(SpaceField.class);
+                for (int left = in.readInt(); left > 0; left--) {
+                    SpaceField field = SpaceField.of(in.readUTF());
+                    String value = in.readUTF();
+                    if (field != null) {
+                        values.put(field, value);
+                    }
+                }
+                return new Space(row.key(), values);
+            });
+        } catch (UnreadableException unreadable) {
+            log.warn("{}", unreadable.about("the row of the space " + row.key()));
+            return null;
+        }
+    }
+}
