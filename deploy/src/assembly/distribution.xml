@@ -99,22 +99,17 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
-      <source>src/dist/conf/examples/nginx-jitsi.conf</source>
-      <outputDirectory>conf/examples</outputDirectory>
-      <fileMode>0644</fileMode>
-    </file>
-    <file>
-      <source>src/dist/conf/examples/turn-for-cluster.conf</source>
-      <outputDirectory>conf/examples</outputDirectory>
-      <fileMode>0644</fileMode>
-    </file>
-    <file>
       <source>../LICENSE</source>
       <outputDirectory>.</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
   </files>
   <fileSets>
+    <fileSet>
+      <directory>src/dist/conf/examples</directory>
+      <outputDirectory>conf/examples</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
     <!-- Manual pages and what shells complete, for MANPATH and those who install by hand. -->
     <fileSet>
       <directory>${project.build.directory}/share</directory>

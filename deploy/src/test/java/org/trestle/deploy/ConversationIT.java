@@ -8,22 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jivesoftware.smack.packet.IQ;
 import org.jivesoftware.smack.packet.Message;
 import org.jivesoftware.smack.packet.Presence;
@@ -203,26 +194,26 @@ final class ConversationIT {
     }
 
     @Test
-    void grafanaDashboardUsesExportedMetrics() throws Exception {
-        NodeProcess node = cluster.node(1);
-        HttpResponse<String> metrics = HttpClient.newHttpClient()
-                .send(
-                        HttpRequest.newBuilder(
-                                        URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics"))
-                                .version(HttpClient.Version.HTTP_1_1)
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
-        Set<String> received = metrics.body()
-                .lines()
-                .filter(line -> !line.startsWith("#"))
-                .map(line -> line.split("[{ ]", 2)[0])
-                .collect(Collectors.toSet());
-        Matcher asked = Pattern.compile("\\b(xmpp|turn|cluster|web)_[a-z_]+")
-                .matcher(Files.readString(Path.of("grafana/trestle.json")));
-        Set<String> missing = asked.results().map(MatchResult::group).collect(Collectors.toCollection(TreeSet::new));
-        assertTrue(missing.size() > 10, () -> "the panels ask for " + missing);
-        missing.removeAll(received);
-        assertEquals(Set.of(), missing);
+    void theDashboardAndTheAlertingRulesUseExportedMetrics() throws Exception {
+        MetricsChecks.assertExported(Path.of("grafana/trestle.json"), cluster.node(1));
+        MetricsChecks.assertExported(AlertRulesTest.RULES, cluster.node(1));
+    }
+
+    @Test
+    void metricsShowAHealthyClusterAndPassPromtool() throws Exception {
+        NodeProcess leader = cluster.leader();
+        closing.add(TestClient.login(leader, "alice", "alice's password", "measured"));
+        Map<String, Double> metrics = MetricsChecks.of(leader).metrics();
+        assertEquals(1, metrics.get("cluster_has_quorum"));
+        assertEquals(1, metrics.get("cluster_is_leader"));
+        assertEquals(3, metrics.get("cluster_voters"));
+        assertEquals(0, metrics.get("alarms_active{type=\"xmppClusterQuorumLost\"}"));
+        assertTrue(metrics.get("xmpp_login_duration_seconds_count") >= 1);
+        assertTrue(metrics.get("cluster_commit_duration_seconds_sum") > 0);
+        assertTrue(metrics.get("process_resident_memory_bytes") > 10_000_000);
+        assertTrue(metrics.get("certificate_expiry_timestamp_seconds{domain=\"\",use=\"node\"}")
+                > Instant.now().getEpochSecond());
+        MetricsChecks.assertPromtoolAccepts(leader);
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jivesoftware.smack.packet.Presence;
 import org.jivesoftware.smack.roster.Roster;
@@ -235,6 +236,11 @@ final class FailureIT {
         });
         assertEquals(3, TestCluster.peers(status).size(), status);
         assertFalse(status.contains("(Leader)"), status);
+        Map<String, Double> metrics = MetricsChecks.of(isolated).metrics();
+        assertEquals(0, metrics.get("cluster_has_quorum"));
+        assertEquals(0, metrics.get("xmpp_ready"));
+        assertEquals(-1, metrics.get("cluster_failure_tolerance"));
+        assertEquals(1, metrics.get("alarms_active{type=\"xmppClusterQuorumLost\"}"));
         assertThrows(Exception.class, () -> TestClient.login(isolated, "bob", "bob's password", "r"));
         assertThrows(IOException.class, () -> bridge(isolated, "cb2", secret2));
         AdminSocket.Answer refused = AdminSocket.execute(

@@ -216,6 +216,7 @@ final class NodeAdministration {
                 services.xmppSettings.buffers(),
                 services.keys.keys(),
                 runtime.metrics,
+                monitoring.scraper,
                 cluster::serving,
                 () -> !draining.contains(cluster.self()) && !services.service.refusesClients(),
                 () -> cluster.status().clustered(),

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
@@ -19,6 +20,11 @@ import org.trestle.node.diagnostics.alarms.TaskAlarms;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.Journal;
+import org.trestle.node.diagnostics.metrics.AlarmMetrics;
+import org.trestle.node.diagnostics.metrics.CertificateMetrics;
+import org.trestle.node.diagnostics.metrics.ClusterMetrics;
+import org.trestle.node.diagnostics.metrics.MetricsScraper;
+import org.trestle.node.diagnostics.metrics.ProcessMetrics;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.monitoring.BridgeLocations;
 import org.trestle.node.diagnostics.monitoring.MeterReader;
@@ -27,6 +33,7 @@ import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.syslog.Syslog;
+import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's monitoring: alarms, load statistics, the cluster journal and on-demand diagnostics. */
 final class NodeMonitoring {
@@ -36,6 +43,7 @@ final class NodeMonitoring {
     final ActivityMonitor watch;
     final Journal timeline;
     final NodeDiagnostics diagnosis;
+    final MetricsScraper scraper;
 
     NodeMonitoring(
             NodeOptions options,
@@ -98,5 +106,26 @@ final class NodeMonitoring {
                 () -> services.xmpp.status().running() && !services.service.refusesClients(),
                 clocks);
         started.add("diagnosis", diagnosis);
+        scraper = scraper(config, runtime, services, alarms);
+        started.add("metrics scraper", scraper);
+    }
+
+    private static MetricsScraper scraper(
+            NodeConfig config, NodeRuntime runtime, NodeServices services, AlarmTracker alarms) {
+        ClusterNode cluster = runtime.cluster;
+        DrainingNodes draining = new DrainingNodes(cluster.tables());
+        BooleanSupplier ready =
+                () -> cluster.serving() && !draining.contains(cluster.self()) && !services.service.refusesClients();
+        return new MetricsScraper(
+                runtime.metrics,
+                List.of(
+                        new ClusterMetrics(cluster, ready, runtime.metrics),
+                        new AlarmMetrics(alarms, runtime.metrics),
+                        new CertificateMetrics(
+                                services.keys::own,
+                                services.turn.identity()::now,
+                                services.keys::domainIdentities,
+                                runtime.metrics),
+                        new ProcessMetrics(config.data(), runtime.metrics)));
     }
 }

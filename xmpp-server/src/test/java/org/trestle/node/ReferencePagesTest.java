@@ -129,6 +129,8 @@ final class ReferencePagesTest {
         GeneratedPage page = new GeneratedPage("metrics.md", "Metrics", """
                 Each node serves its own metrics at `/metrics` on its HTTPS port, in the Prometheus text format. Counters have the suffix
                 `_total`, and `web_contents` has the suffix `_bytes`. A metric may be absent while its service is disabled, or until it is first incremented.
+                The metrics that end in `_duration` are histograms in seconds. The node also serves Micrometer's standard `jvm_memory_*`, `jvm_buffer_*`,
+                `process_start_time_seconds` and `process_uptime_seconds`.
                 """);
         page.row("Metric", "Meaning");
         new MetricDescriptions()
@@ -140,7 +142,7 @@ final class ReferencePagesTest {
     @Test
     void theDescribedMetersAreThoseThatTheCodeRegisters() throws IOException {
         Pattern registration = Pattern.compile(
-                "(?:\\b(?:counter|gauge|count)\\(|(?:Gauge|Counter)\\.builder\\(|_METER =)\\s*\"((?!trestle)[a-z]+\\.[a-z.-]+)\"");
+                "(?:\\b(?:counter|gauge|count|timer)\\(|(?:Gauge|Counter)\\.builder\\(|_METER =)\\s*\"((?!trestle)[a-z]+\\.[a-z.-]+)\"");
         Set<String> registered = new TreeSet<>();
         for (String module : List.of("../cluster", ".")) {
             try (Stream<Path> files = Files.walk(Path.of(module, "src/main/java"))) {

@@ -42,6 +42,7 @@ public final class ClusterState implements StateMachine {
 
     private final Object applying = new Object();
     private final StateBudget budget = new StateBudget();
+    private final CommitLatency commitLatency = new CommitLatency();
     private final TableView tables = new TableView(budget);
     private final SessionView sessions = new SessionView(budget);
     private final NodeView nodes = new NodeView();
@@ -343,6 +344,10 @@ public final class ClusterState implements StateMachine {
 
     StateBudget budget() {
         return budget;
+    }
+
+    CommitLatency commitLatency() {
+        return commitLatency;
     }
 
     TableView tables() {

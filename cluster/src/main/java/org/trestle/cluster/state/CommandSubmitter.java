@@ -2,16 +2,25 @@ package org.trestle.cluster.state;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** Submits commands to the node's current log. */
-record CommandSubmitter(Supplier<ReplicatedLog> log) {
+/**
+ * Submits commands to the node's current log.
+ *
+ * @param latency receives the nanoseconds from the submission of a command until it was applied or failed
+ */
+record CommandSubmitter(Supplier<ReplicatedLog> log, LongConsumer latency) {
 
     CompletionStage<Reply> submit(Command command) {
-        return log.get().submit(CommandCodec.encode(command)).thenApply(Reply::decode);
+        long submitted = System.nanoTime();
+        return log.get()
+                .submit(CommandCodec.encode(command))
+                .whenComplete((reply, failure) -> latency.accept(System.nanoTime() - submitted))
+                .thenApply(Reply::decode);
     }
 
     CompletionStage<Reply> submitUrgent(Command command) {

@@ -35,7 +35,7 @@ public final class NodeCommands {
     private final CommandSubmitter submission;
 
     public NodeCommands(Supplier<ReplicatedLog> log) {
-        this.submission = new CommandSubmitter(log);
+        this.submission = new CommandSubmitter(log, nanos -> {});
     }
 
     /**

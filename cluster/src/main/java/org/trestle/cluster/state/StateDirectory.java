@@ -33,7 +33,7 @@ public final class StateDirectory implements Directory {
     /** {@code log} and {@code self} are queried for each write, because both change when the node joins or leaves. */
     public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, ApplyBarrier others) {
         this.state = state;
-        this.submission = new CommandSubmitter(log);
+        this.submission = new CommandSubmitter(log, state.commitLatency()::record);
         this.self = self;
         this.others = others;
         state.listen(new Listener() {

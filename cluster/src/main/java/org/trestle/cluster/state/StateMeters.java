@@ -8,12 +8,13 @@ import java.util.function.BooleanSupplier;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
-/** Publishes the replicated state and each of its shares as a budget, which gives them metrics and alarms. */
+/** Publishes the replicated state and each of its shares as a budget, which gives them metrics and alarms, and publishes the commit latency. */
 public final class StateMeters {
     private StateMeters() {}
 
     /** @param serving false while the node replays its log; refusals from the past must not raise an alarm */
     public static void register(ClusterState state, MeterRegistry registry, BooleanSupplier serving) {
+        state.commitLatency().publish(registry);
         StateBudget budget = state.budget();
         Budget.observe(
                 Resource.STATE, () -> budget.use().bytes(), () -> budget.use().limit(), registry);

@@ -41,7 +41,7 @@ public final class StateTables implements Tables {
         this.state = state;
         this.log = log;
         this.others = others;
-        this.submission = new CommandSubmitter(log);
+        this.submission = new CommandSubmitter(log, state.commitLatency()::record);
     }
 
     /** Returns a view of the same tables that refuses to write a table which is missing from {@link TableCatalog}. */

@@ -14,6 +14,10 @@ public final class Handshake {
     final String address;
     final Preference preference;
     final ScheduledExecutorService loop;
+
+    /** When the handshake asked for admission. */
+    final long requested;
+
     final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
 
     /** When the handshake entered its queue or took its slot. Guarded by the lock of the gate. */
@@ -21,7 +25,9 @@ public final class Handshake {
 
     private final HandshakeGate gate;
 
-    Handshake(HandshakeGate gate, String address, Preference preference, ScheduledExecutorService loop) {
+    Handshake(
+            HandshakeGate gate, String address, Preference preference, ScheduledExecutorService loop, long requested) {
+        this.requested = requested;
         this.gate = gate;
         this.address = address;
         this.preference = preference;

@@ -2,6 +2,7 @@ package org.trestle.net.admission;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,6 +23,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.AddressKey;
 import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.LatencyHistogram;
 import org.trestle.cluster.budget.Resource;
 
 /**
@@ -51,6 +53,7 @@ public final class HandshakeGate {
     private final PendingConnections pending;
     private final ReturningAddresses returning;
     private final Counter refused;
+    private final Timer loginDuration;
 
     private final Object lock = new Object();
     private final Map<Preference, HandshakeQueue> queues = new EnumMap<>(Preference.class);
@@ -82,6 +85,7 @@ public final class HandshakeGate {
         for (Preference preference : Preference.values()) {
             queues.put(preference, new HandshakeQueue(limits.queued()));
         }
+        this.loginDuration = LatencyHistogram.timer("xmpp.login.duration", registry);
         this.refused = Budget.observe(
                 Resource.HANDSHAKES, this::used, () -> (long) limits.slots() + limits.queued(), registry);
     }
@@ -144,7 +148,8 @@ public final class HandshakeGate {
      */
     public Handshake begin(InetSocketAddress peer, ScheduledExecutorService loop, boolean tlsCompleted) {
         String address = AddressKey.of(peer);
-        Handshake handshake = new Handshake(this, address, preference(peer, address, tlsCompleted), loop);
+        Handshake handshake =
+                new Handshake(this, address, preference(peer, address, tlsCompleted), loop, nanos.getAsLong());
         boolean admitted;
         synchronized (lock) {
             long now = nanos.getAsLong();
@@ -237,6 +242,7 @@ public final class HandshakeGate {
     }
 
     void succeeded(Handshake handshake) {
+        loginDuration.record(nanos.getAsLong() - handshake.requested, TimeUnit.NANOSECONDS);
         synchronized (lock) {
             long now = nanos.getAsLong();
             lease.loginCompleted(now, now - handshake.since);

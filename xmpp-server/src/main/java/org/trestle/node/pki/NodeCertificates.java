@@ -87,6 +87,11 @@ public final class NodeCertificates {
         return keys.own();
     }
 
+    /** Returns the identities of the domains that have their own certificate. Thread-safe. */
+    public Map<String, ServerIdentity> domainIdentities() {
+        return domains;
+    }
+
     /** Returns the problems with the certificates in use. Thread-safe. */
     public List<CertificateProblem> problems() {
         List<CertificateProblem> all = new ArrayList<>();

@@ -1,6 +1,5 @@
 package org.trestle.node.web;
 
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetAddress;
@@ -10,6 +9,7 @@ import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.metrics.MetricsScraper;
 import org.trestle.node.web.login.AdminAuthenticator;
 
 /**
@@ -19,12 +19,12 @@ import org.trestle.node.web.login.AdminAuthenticator;
 final class MetricsRoute implements HttpRoute {
     private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
-    private final PrometheusMeterRegistry registry;
+    private final MetricsScraper scraper;
     private final Predicate<InetAddress> monitors;
     private final AdminAuthenticator administrators;
 
-    MetricsRoute(PrometheusMeterRegistry registry, Predicate<InetAddress> monitors, AdminAuthenticator administrators) {
-        this.registry = registry;
+    MetricsRoute(MetricsScraper scraper, Predicate<InetAddress> monitors, AdminAuthenticator administrators) {
+        this.scraper = scraper;
         this.monitors = monitors;
         this.administrators = administrators;
     }
@@ -38,17 +38,18 @@ final class MetricsRoute implements HttpRoute {
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
         InetAddress client = request.client().getAddress();
         return client.isLoopbackAddress() || monitors.test(client)
-                ? HttpRoute.now(scrape())
+                ? scrape()
                 : administrators.authorize(
                         request,
                         ConsoleCommand.Permission.LOOK,
                         "to read the metrics, log in as an administrator or add your address, "
                                 + client.getHostAddress() + ", to trestle.web.monitors in the node's configuration",
-                        caller -> HttpRoute.now(scrape()));
+                        caller -> scrape());
     }
 
-    private HttpAnswer scrape() {
-        return HttpAnswer.of(HttpResponseStatus.OK, CONTENT_TYPE, registry.scrape())
-                .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
+    private CompletionStage<HttpAnswer> scrape() {
+        return scraper.scrape()
+                .thenApply(text -> HttpAnswer.of(HttpResponseStatus.OK, CONTENT_TYPE, text)
+                        .with(HttpHeaderNames.CACHE_CONTROL, "no-store"));
     }
 }

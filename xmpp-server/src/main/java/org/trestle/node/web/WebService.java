@@ -2,7 +2,7 @@ package org.trestle.node.web;
 
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslContext;
 import java.net.InetAddress;
@@ -30,6 +30,7 @@ import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.metrics.MetricsScraper;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
@@ -78,7 +79,8 @@ public final class WebService {
             EventLoopGroup loops,
             BufferBudgets buffers,
             ServerKeys keys,
-            PrometheusMeterRegistry metrics,
+            MeterRegistry metrics,
+            MetricsScraper scraper,
             BooleanSupplier serving,
             BooleanSupplier accepting,
             BooleanSupplier clustered,
@@ -133,7 +135,7 @@ public final class WebService {
                 new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
                 new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
                 new MetricsRoute(
-                        parts.metrics(),
+                        parts.scraper(),
                         client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
                         parts.administrators()),
                 new RelayCheckRoute(parts.relays(), parts.administrators(), web.openRelayCheck()),
@@ -157,7 +159,7 @@ public final class WebService {
         return web.proxies().stream().anyMatch(network -> network.contains(address));
     }
 
-    private void registerMetrics(PrometheusMeterRegistry registry) {
+    private void registerMetrics(MeterRegistry registry) {
         Gauge.builder("web.connections", server, HttpServer::connections).register(registry);
         Gauge.builder("web.unanswered", server, HttpServer::unanswered).register(registry);
         Gauge.builder("web.contents", server, HttpServer::contents)

@@ -1,5 +1,9 @@
 package org.trestle.node.diagnostics.alarms;
 
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A condition that needs an operator's attention. The Javadoc of each type constant is its description in
  * {@code docs/reference/alarms.md}.
@@ -70,4 +74,17 @@ public record Alarm(String type, String about, String reason, String description
 
     /** A configured syslog server cannot be reached. */
     public static final String SYSLOG_UNAVAILABLE = "syslogServerUnavailable";
+
+    /** Returns the values of the type constants. */
+    public static List<String> types() {
+        List<String> types = new ArrayList<>();
+        for (Field constant : Alarm.class.getFields()) {
+            try {
+                types.add((String) constant.get(null));
+            } catch (IllegalAccessException impossible) {
+                throw new LinkageError("a public constant is not accessible", impossible);
+            }
+        }
+        return types;
+    }
 }

@@ -1,0 +1,32 @@
+package org.trestle.node.diagnostics.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.util.Map;
+import java.util.TreeMap;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+
+/** Publishes the number of active alarms of each type. A type without alarms is 0, so that its series has no gaps. */
+public final class AlarmMetrics implements MetricsScraper.Source {
+    private final AlarmTracker alarms;
+    private final MultiGauge gauge;
+
+    public AlarmMetrics(AlarmTracker alarms, MeterRegistry registry) {
+        this.alarms = alarms;
+        this.gauge = MultiGauge.builder("alarms.active").register(registry);
+    }
+
+    @Override
+    public void update() {
+        Map<String, Integer> counts = new TreeMap<>();
+        Alarm.types().forEach(type -> counts.put(type, 0));
+        alarms.active().forEach(active -> counts.merge(active.alarm().type(), 1, Integer::sum));
+        gauge.register(
+                counts.entrySet().stream()
+                        .map(count -> MultiGauge.Row.of(Tags.of("type", count.getKey()), count.getValue()))
+                        .toList(),
+                true);
+    }
+}
