@@ -145,6 +145,10 @@ final class DialoguesTest {
                 Files.writeString(data.resolve("token.key"), pem("PRIVATE KEY", keys.getPrivate()));
             }
             case "a call with two participants in every space" -> FakeCalls.start(node);
+            case "bob has three sessions" ->
+                Stream.of("desk", "phone", "tablet")
+                        .forEach(resource ->
+                                node.cluster().directory().bind("bob@example.com", resource, resource, new byte[0]));
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = TestClusterStatuses.full();

@@ -1,5 +1,6 @@
 package org.trestle.cluster.api;
 
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -50,6 +51,15 @@ public interface Tables {
      * other rows.
      */
     List<Row> rows(String table, String prefix);
+
+    /**
+     * Iterates over a snapshot of a table in key order, without its first {@code offset} rows. It copies nothing, and skips
+     * those rows in logarithmic time.
+     */
+    Iterator<Row> rowsFrom(String table, int offset);
+
+    /** Returns the number of rows of a table, in constant time. */
+    int size(String table);
 
     /** Returns the names of the non-empty tables. */
     Set<String> names();

@@ -14,26 +14,25 @@ import org.trestle.cluster.api.Row;
  * path with the old one, so readers get a consistent snapshot at no cost to the writer.
  */
 final class SortedRows implements Iterable<Row> {
-    static final SortedRows EMPTY = new SortedRows(null, 0);
+    static final SortedRows EMPTY = new SortedRows(null);
 
     private record Branch(
-            @Nullable Branch left, Row row, @Nullable Branch right, int height) {
+            @Nullable Branch left, Row row, @Nullable Branch right, int height, int size) {
         static Branch of(@Nullable Branch left, Row row, @Nullable Branch right) {
-            return new Branch(left, row, right, Math.max(heightOf(left), heightOf(right)) + 1);
+            return new Branch(
+                    left, row, right, Math.max(heightOf(left), heightOf(right)) + 1, sizeOf(left) + 1 + sizeOf(right));
         }
     }
 
     private final @Nullable Branch root;
-    private final int size;
 
-    private SortedRows(@Nullable Branch root, int size) {
+    private SortedRows(@Nullable Branch root) {
         this.root = root;
-        this.size = size;
     }
 
     /** Builds a tree from rows that are sorted by key and have distinct keys. */
     static SortedRows of(List<Row> rows) {
-        return new SortedRows(build(rows, 0, rows.size()), rows.size());
+        return new SortedRows(build(rows, 0, rows.size()));
     }
 
     private static @Nullable Branch build(List<Row> rows, int from, int to) {
@@ -45,7 +44,7 @@ final class SortedRows implements Iterable<Row> {
     }
 
     int size() {
-        return size;
+        return sizeOf(root);
     }
 
     @Nullable
@@ -62,11 +61,11 @@ final class SortedRows implements Iterable<Row> {
     }
 
     SortedRows with(Row row) {
-        return new SortedRows(put(root, row), get(row.key()) == null ? size + 1 : size);
+        return new SortedRows(put(root, row));
     }
 
     SortedRows without(String key) {
-        return get(key) == null ? this : new SortedRows(remove(root, key), size - 1);
+        return get(key) == null ? this : new SortedRows(remove(root, key));
     }
 
     void each(Consumer<Row> visitor) {
@@ -76,8 +75,22 @@ final class SortedRows implements Iterable<Row> {
     /** Iterates in key order without copying. */
     @Override
     public Iterator<Row> iterator() {
+        return iterator(0);
+    }
+
+    /** Iterates in key order without the first {@code offset} rows, which it skips in logarithmic time. */
+    Iterator<Row> iterator(int offset) {
         Deque<Branch> path = new ArrayDeque<>();
-        descend(path, root);
+        int skip = offset;
+        for (Branch at = root; at != null; ) {
+            if (skip <= sizeOf(at.left)) {
+                path.push(at);
+                at = at.left;
+            } else {
+                skip -= sizeOf(at.left) + 1;
+                at = at.right;
+            }
+        }
         return new Iterator<>() {
             @Override
             public boolean hasNext() {
@@ -100,7 +113,7 @@ final class SortedRows implements Iterable<Row> {
     }
 
     List<Row> list() {
-        List<Row> rows = new ArrayList<>(size);
+        List<Row> rows = new ArrayList<>(size());
         each(rows::add);
         return rows;
     }
@@ -137,6 +150,10 @@ final class SortedRows implements Iterable<Row> {
         }
     }
 
+    private static int sizeOf(@Nullable Branch branch) {
+        return branch == null ? 0 : branch.size;
+    }
+
     private static int heightOf(@Nullable Branch branch) {
         return branch == null ? 0 : branch.height;
     }
@@ -147,7 +164,7 @@ final class SortedRows implements Iterable<Row> {
         }
         int order = row.key().compareTo(at.row.key());
         if (order == 0) {
-            return new Branch(at.left, row, at.right, at.height);
+            return new Branch(at.left, row, at.right, at.height, at.size);
         }
         return order < 0 ? balance(put(at.left, row), at.row, at.right) : balance(at.left, at.row, put(at.right, row));
     }

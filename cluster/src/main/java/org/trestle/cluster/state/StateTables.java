@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -114,6 +115,16 @@ public final class StateTables implements Tables {
     @Override
     public List<Row> rows(String table, String prefix) {
         return state.tables().table(table).list(prefix);
+    }
+
+    @Override
+    public Iterator<Row> rowsFrom(String table, int offset) {
+        return state.tables().table(table).iterator(offset);
+    }
+
+    @Override
+    public int size(String table) {
+        return state.tables().table(table).size();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package org.trestle.cluster.sim;
 
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -46,6 +47,16 @@ public final class LocalTables implements Tables {
     @Override
     public List<Row> rows(String table, String prefix) {
         return node.tables().rows(table, prefix);
+    }
+
+    @Override
+    public Iterator<Row> rowsFrom(String table, int offset) {
+        return node.tables().rowsFrom(table, offset);
+    }
+
+    @Override
+    public int size(String table) {
+        return node.tables().size(table);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,11 @@ final class SortedRowsTest {
         assertEquals(List.copyOf(model.values()), rows.list());
         assertEquals(model.size(), rows.size());
         assertNull(rows.get("other"));
+        for (int offset = 0; offset <= model.size() + 1; offset++) {
+            List<Row> rest = new ArrayList<>();
+            rows.iterator(offset).forEachRemaining(rest::add);
+            assertEquals(model.values().stream().skip(offset).toList(), rest);
+        }
     }
 
     @Test

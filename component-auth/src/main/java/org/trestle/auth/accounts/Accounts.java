@@ -51,6 +51,9 @@ public interface Accounts {
     /** Returns all accounts, ordered by JID. */
     List<Account> list();
 
+    /** Returns one page of the accounts. A query with a filter scans all accounts, so it must not run on an event loop. */
+    AccountQuery.Page find(AccountQuery query);
+
     /** Returns the number of accounts. */
     int size();
 

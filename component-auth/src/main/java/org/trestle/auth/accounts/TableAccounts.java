@@ -210,8 +210,13 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
+    public AccountQuery.Page find(AccountQuery query) {
+        return query.run(tables);
+    }
+
+    @Override
     public int size() {
-        return tables.rows(TABLE).size();
+        return tables.size(TABLE);
     }
 
     @Override

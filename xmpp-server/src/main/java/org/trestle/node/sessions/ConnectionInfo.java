@@ -2,7 +2,7 @@ package org.trestle.node.sessions;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.server.OnlineEndpoint;
 
@@ -26,16 +26,31 @@ public record ConnectionInfo(
     }
 
     static String roleName(OnlineEndpoint.Role role) {
-        return role.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return switch (role) {
+            case SESSION -> "session";
+            case AWAY -> "away";
+            case ACTIVE -> "active";
+            case STAND_BY -> "stand-by";
+        };
     }
 
-    static List<String> row(OnlineEndpoint online) {
+    /** Returns the row for an RPC reply. Only the connection's own node, which knows the details, may call this. */
+    List<String> row() {
+        Details known = Objects.requireNonNull(details);
         return List.of(
+                jid,
+                role,
+                known.address(),
+                known.secured() ? "tls" : "plain",
+                known.since().toString());
+    }
+
+    static ConnectionInfo of(String node, OnlineEndpoint online) {
+        return new ConnectionInfo(
                 online.jid(),
+                node,
                 roleName(online.role()),
-                online.address(),
-                online.secured() ? "tls" : "plain",
-                online.since().toString());
+                new Details(online.address(), online.secured(), online.since()));
     }
 
     static ConnectionInfo of(String node, List<String> row) {

@@ -1,7 +1,6 @@
 package org.trestle.node.sessions;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
@@ -19,7 +18,7 @@ public record DirectorySessionLister(
         Directory directory, Accounts accounts, CallBridges callBridges, SharedSettings settings) {
 
     /** Returns the connections on {@code node} whose JID contains {@code part}. */
-    MergedResults<ConnectionInfo> of(Peer node, String part) {
+    List<ConnectionInfo> of(Peer node, String part) {
         List<ConnectionInfo> found = new ArrayList<>();
         for (Account account : accounts.list()) {
             for (Binding binding : directory.bindings(account.jid())) {
@@ -43,9 +42,7 @@ public record DirectorySessionLister(
                 }
             }
         }
-        found.sort(Comparator.comparing(ConnectionInfo::jid));
-        return new MergedResults<>(
-                found.size(), found.stream().limit(SessionQuery.MAX_RESULTS).toList(), List.of());
+        return found;
     }
 
     private static ConnectionInfo connection(String jid, Peer node, OnlineEndpoint.Role role) {

@@ -2,10 +2,12 @@ package org.trestle.node.sessions;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
@@ -37,9 +39,9 @@ public final class SessionCommands implements Capability {
         return List.of(
                 CommandDefinition.readOnly(
                         "xmpp sessions",
-                        "[<part>]",
+                        "[<part>] [--limit COUNT] [--after JID]",
                         "lists the connections on all nodes; part: filters by a substring of the JID or "
-                                + "address, or by node name",
+                                + "address, or by node name; --after: continues after this JID",
                         SessionListReport.SESSIONS,
                         SessionCommands::sessions),
                 CommandDefinition.readOnly(
@@ -52,18 +54,21 @@ public final class SessionCommands implements Capability {
 
     private SessionListReport.Sessions sessions(Request request) throws ConsoleException {
         String filter = request.arguments().isEmpty() ? "" : request.argument(0);
-        MergedResults<ConnectionInfo> results = Await.done(query.connected(filter), TIMEOUT);
-        warnUnresponsive(request, results, "its sessions are taken from the replicated session directory");
+        String after = Objects.requireNonNullElse(request.option("--after"), "");
+        int limit = PageOptions.limit(request, SessionQuery.MAX_RESULTS, SessionQuery.MAX_RESULTS);
+        SessionPage results = Await.done(query.connected(filter, after, limit), TIMEOUT);
+        warnUnresponsive(
+                request, results.unresponsive(), "its sessions are taken from the replicated session directory");
         return new SessionListReport.Sessions(filter, results);
     }
 
     private MergedResults<RefusedLogins> refusals(Request request) throws ConsoleException {
         MergedResults<RefusedLogins> results = Await.done(query.refused(), TIMEOUT);
-        warnUnresponsive(request, results, "its refused logins are not shown");
+        warnUnresponsive(request, results.unresponsive(), "its refused logins are not shown");
         return results;
     }
 
-    private static void warnUnresponsive(Request request, MergedResults<?> results, String consequence) {
-        results.unresponsive().forEach(name -> request.progress(name + " does not respond: " + consequence));
+    private static void warnUnresponsive(Request request, List<String> nodes, String consequence) {
+        nodes.forEach(name -> request.progress(name + " does not respond: " + consequence));
     }
 }

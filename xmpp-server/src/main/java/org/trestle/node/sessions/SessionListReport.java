@@ -42,7 +42,7 @@ final class SessionListReport {
      *
      * @param filter the filter; empty to match all
      */
-    record Sessions(String filter, MergedResults<ConnectionInfo> results) {}
+    record Sessions(String filter, SessionPage results) {}
 
     static final Fields<Sessions> SESSIONS = Fields.<Sessions>of()
             .with("total", Schema.NUMBER, sessions -> sessions.results().total())
@@ -55,6 +55,8 @@ final class SessionListReport {
                     "silentNodes",
                     Schema.list(Schema.TEXT),
                     sessions -> sessions.results().unresponsive())
+            .with("offset", Schema.NUMBER, sessions -> sessions.results().offset())
+            .optional("next", Schema.TEXT, sessions -> sessions.results().next())
             .withText(SessionListReport::format);
 
     static final Fields<MergedResults<RefusedLogins>> REFUSALS = Fields.<MergedResults<RefusedLogins>>of()
@@ -65,7 +67,7 @@ final class SessionListReport {
     private SessionListReport() {}
 
     private static String format(Sessions sessions) {
-        MergedResults<ConnectionInfo> results = sessions.results();
+        SessionPage results = sessions.results();
         if (results.total() == 0) {
             String filter = sessions.filter();
             return "no sessions"
@@ -87,9 +89,12 @@ final class SessionListReport {
             }
             text.append(state(connection)).append('\n');
         }
-        long more = results.total() - results.found().size();
+        long more = results.remaining();
         if (more > 0) {
-            text.append("… and ").append(more).append(" more; give a part of a JID or address to narrow the list\n");
+            String next = results.next();
+            text.append("… and ").append(more).append(" more; give a part of a JID or address to narrow the list");
+            text.append(next == null ? "" : ", or continue with --after " + TerminalEscaper.of(next))
+                    .append('\n');
         }
         return text.toString();
     }

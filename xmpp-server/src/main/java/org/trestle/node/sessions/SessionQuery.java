@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,11 +24,11 @@ public final class SessionQuery {
     /** The maximum number of entries in a result. */
     public static final int MAX_RESULTS = 1000;
 
+    private static final String SESSION_PAGE = "sessions.page";
+    /** The RPC of earlier releases, which returns only the first page. */
     private static final String SESSIONS = "sessions";
+
     private static final String REFUSALS = "refusals";
-    private static final Comparator<ConnectionInfo> BY_JID = Comparator.comparing(ConnectionInfo::isBridge)
-            .thenComparing(ConnectionInfo::jid)
-            .thenComparing(ConnectionInfo::node);
 
     private final Cluster cluster;
     private final DirectorySessionLister entries;
@@ -56,6 +55,7 @@ public final class SessionQuery {
         this.journal = journal;
         this.executor = executor;
         cluster.rpc().register(SESSIONS, filter -> replyAsync(this::sessions, filter));
+        cluster.rpc().register(SESSION_PAGE, request -> replyAsync(this::sessionPage, request));
         cluster.rpc().register(REFUSALS, nothing -> replyAsync(this::refusals, nothing));
     }
 
@@ -67,17 +67,42 @@ public final class SessionQuery {
         }
     }
 
-    /** Builds the reply to the sessions RPC. The first row holds the total number of matches. */
     private byte[] sessions(byte[] request) {
-        String filter = new String(request, StandardCharsets.UTF_8);
-        List<OnlineEndpoint> found = localConnections
-                .get()
-                .filter(online -> contains(online.jid(), filter) || contains(online.address(), filter))
-                .sorted(Comparator.comparing(OnlineEndpoint::jid))
-                .toList();
-        List<List<String>> rows = new ArrayList<>(List.of(List.of(Integer.toString(found.size()))));
-        found.stream().limit(MAX_RESULTS).map(ConnectionInfo::row).forEach(rows::add);
+        return encode(localPage("", new String(request, StandardCharsets.UTF_8), "", MAX_RESULTS));
+    }
+
+    private byte[] sessionPage(byte[] request) {
+        List<String> fields = TextRows.decode(request).get(0);
+        int limit = Math.min(Integer.parseInt(fields.get(2)), MAX_RESULTS);
+        return encode(localPage("", fields.get(0), fields.get(1), limit));
+    }
+
+    private SessionPage localPage(String node, String filter, String after, int limit) {
+        return SessionPage.select(
+                localConnections
+                        .get()
+                        .filter(online -> contains(online.jid(), filter) || contains(online.address(), filter))
+                        .map(online -> ConnectionInfo.of(node, online)),
+                after,
+                limit);
+    }
+
+    /** Builds the reply to a sessions RPC. The first row holds the total and the offset. */
+    private static byte[] encode(SessionPage page) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of(Long.toString(page.total()), Long.toString(page.offset())));
+        page.found().forEach(connection -> rows.add(connection.row()));
         return TextRows.encode(rows);
+    }
+
+    /** Reads a reply. That of an earlier release has no offset and starts at the first JID, so the page is selected again. */
+    private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
+        List<List<String>> rows = TextRows.decode(reply);
+        List<String> counts = rows.get(0);
+        SessionPage page =
+                SessionPage.select(rows.stream().skip(1).map(row -> ConnectionInfo.of(node.name(), row)), after, limit);
+        long offset = counts.size() > 1 ? Long.parseLong(counts.get(1)) : page.offset();
+        return new SessionPage(Long.parseLong(counts.get(0)), offset, page.found(), List.of());
     }
 
     private byte[] refusals(byte[] request) {
@@ -90,81 +115,70 @@ public final class SessionQuery {
     }
 
     /**
-     * Returns the connections: users sorted by JID, then call bridges.
+     * Returns one page of the connections of all nodes.
      *
      * @param filter a substring of a JID or address, or the full name of a node; empty to match all
+     * @param after the last JID of the previous page; empty for the first page
+     * @param limit at most {@link #MAX_RESULTS}
      */
-    public CompletionStage<MergedResults<ConnectionInfo>> connected(String filter) {
-        return queryAll(
-                        SESSIONS,
-                        node -> node.name().equals(filter) ? "" : filter,
-                        (node, rows) -> new MergedResults<>(
-                                Long.parseLong(rows.get(0).get(0)),
-                                rows.stream()
-                                        .skip(1)
-                                        .map(row -> ConnectionInfo.of(node.name(), row))
-                                        .toList(),
-                                List.of()),
-                        node -> entries.of(node, node.name().equals(filter) ? "" : filter))
-                .thenApply(results -> new MergedResults<>(
-                        results.total(),
-                        results.found().stream()
-                                .sorted(BY_JID)
-                                .limit(MAX_RESULTS)
-                                .toList(),
-                        results.unresponsive()));
-    }
-
-    /** Returns the refused logins, the latest first. */
-    public CompletionStage<MergedResults<RefusedLogins>> refused() {
-        return queryAll(
-                        REFUSALS,
-                        node -> "",
-                        (node, rows) -> new MergedResults<>(
-                                rows.size(),
-                                rows.stream()
-                                        .map(row -> RefusedLogins.of(node.name(), row))
-                                        .toList(),
-                                List.of()),
-                        node -> MergedResults.empty())
-                .thenApply(results -> new MergedResults<>(
-                        results.total(),
-                        results.found().stream()
-                                .sorted(Comparator.comparing((RefusedLogins refused) ->
-                                                refused.line().last())
-                                        .reversed())
-                                .limit(MAX_RESULTS)
-                                .toList(),
-                        results.unresponsive()));
-    }
-
-    /**
-     * Queries all nodes and merges their replies.
-     *
-     * @param fallback supplies the result for a node that does not respond
-     */
-    private <T> CompletionStage<MergedResults<T>> queryAll(
-            String subject,
-            Function<Peer, String> request,
-            BiFunction<Peer, List<List<String>>, MergedResults<T>> read,
-            Function<Peer, MergedResults<T>> fallback) {
-        CompletionStage<MergedResults<T>> all = CompletableFuture.completedFuture(MergedResults.empty());
+    public CompletionStage<SessionPage> connected(String filter, String after, int limit) {
+        CompletionStage<SessionPage> all = CompletableFuture.completedFuture(SessionPage.EMPTY);
         for (Peer node : cluster.status().peers()) {
-            byte[] asked = request.apply(node).getBytes(StandardCharsets.UTF_8);
-            CompletionStage<MergedResults<T>> results = answer(node, subject, asked)
-                    .thenApply(bytes -> read.apply(node, TextRows.decode(bytes)))
-                    .exceptionally(silent ->
-                            fallback.apply(node).merge(new MergedResults<>(0, List.of(), List.of(node.name()))));
-            all = all.thenCombine(results, MergedResults::merge);
+            all = all.thenCombine(
+                    pageOf(node, node.name().equals(filter) ? "" : filter, after, limit),
+                    (merged, page) -> merged.merge(page, limit));
         }
         return all;
     }
 
-    private CompletionStage<byte[]> answer(Peer node, String subject, byte[] request) {
-        if (!node.id().equals(cluster.self())) {
-            return cluster.rpc().call(node.id(), subject, request);
+    private CompletionStage<SessionPage> pageOf(Peer node, String filter, String after, int limit) {
+        if (node.id().equals(cluster.self())) {
+            return CompletableFuture.completedFuture(localPage(node.name(), filter, after, limit));
         }
-        return CompletableFuture.completedFuture(request)
-                .thenApply(subject.equals(SESSIONS) ? this::sessions : this::refusals);
+        byte[] request = TextRows.encode(List.of(List.of(filter, after, Integer.toString(limit))));
+        return cluster.rpc()
+                .call(node.id(), SESSION_PAGE, request)
+                .exceptionallyCompose(failure -> node.up()
+                        ? cluster.rpc().call(node.id(), SESSIONS, filter.getBytes(StandardCharsets.UTF_8))
+                        : CompletableFuture.failedFuture(failure))
+                .thenApply(reply -> decode(node, reply, after, limit))
+                .exceptionallyAsync(
+                        failure -> {
+                            SessionPage page = SessionPage.select(entries.of(node, filter).stream(), after, limit);
+                            return new SessionPage(page.total(), page.offset(), page.found(), List.of(node.name()));
+                        },
+                        executor);
+    }
+
+    /** Returns the refused logins, the latest first. */
+    public CompletionStage<MergedResults<RefusedLogins>> refused() {
+        CompletionStage<MergedResults<RefusedLogins>> all = CompletableFuture.completedFuture(MergedResults.empty());
+        for (Peer node : cluster.status().peers()) {
+            all = all.thenCombine(refusalsOf(node), MergedResults::merge);
+        }
+        Comparator<RefusedLogins> byTime =
+                Comparator.comparing(refused -> refused.line().last());
+        return all.thenApply(results -> new MergedResults<>(
+                results.total(),
+                results.found().stream()
+                        .sorted(byTime.reversed())
+                        .limit(MAX_RESULTS)
+                        .toList(),
+                results.unresponsive()));
+    }
+
+    private CompletionStage<MergedResults<RefusedLogins>> refusalsOf(Peer node) {
+        byte[] request = new byte[0];
+        CompletionStage<byte[]> reply = node.id().equals(cluster.self())
+                ? CompletableFuture.completedFuture(request).thenApply(this::refusals)
+                : cluster.rpc().call(node.id(), REFUSALS, request);
+        return reply.thenApply(TextRows::decode)
+                .thenApply(rows -> new MergedResults<>(
+                        rows.size(),
+                        rows.stream()
+                                .map(row -> RefusedLogins.of(node.name(), row))
+                                .toList(),
+                        List.of()))
+                .exceptionally(failure -> new MergedResults<>(0, List.of(), List.of(node.name())));
     }
 }

@@ -10,6 +10,8 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.users.UserAccessCommands;
+import org.trestle.node.users.UserSearchCommands;
 
 /** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
 public final class AccountsCapability implements Capability {
@@ -36,6 +38,8 @@ public final class AccountsCapability implements Capability {
     @Override
     public List<ConsoleCommand<?>> commands() {
         List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings).verbs());
+        verbs.addAll(new UserSearchCommands(cluster, accounts).commands());
+        verbs.addAll(new UserAccessCommands(cluster, accounts).commands());
         verbs.addAll(new RosterImportCommands(cluster, accounts).verbs());
         verbs.addAll(new AdminCommands(cluster, accounts).verbs());
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
@@ -48,6 +52,8 @@ public final class AccountsCapability implements Capability {
 
     public static List<CommandDefinition<?, ?>> definitions() {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(UserCommands.definitions());
+        definitions.addAll(UserSearchCommands.definitions());
+        definitions.addAll(UserAccessCommands.definitions());
         definitions.addAll(RosterImportCommands.definitions());
         definitions.addAll(AdminCommands.definitions());
         definitions.addAll(OperatorCommands.definitions());

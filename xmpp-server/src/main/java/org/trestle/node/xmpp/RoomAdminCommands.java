@@ -1,7 +1,10 @@
 package org.trestle.node.xmpp;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
@@ -10,6 +13,7 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
+import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
@@ -17,6 +21,7 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Details;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Member;
+import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Page;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Part;
 import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Summary;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -32,7 +37,10 @@ public final class RoomAdminCommands {
     private static final int MAX_REASON_CHARS = 1_000;
     private static final int MAX_CONFLICTS = 100;
 
-    private record Page(List<Summary> rooms, int offset, int total) {}
+    private enum Order {
+        SIZE,
+        ADDRESS
+    }
 
     private record Limits(int occupants, int persistentRooms) {}
 
@@ -41,7 +49,8 @@ public final class RoomAdminCommands {
             .with("bytes", Schema.NUMBER, Summary::bytes)
             .with("occupants", Schema.NUMBER, room -> (long) room.occupants())
             .with("persistent", Schema.FLAG, Summary::persistent)
-            .optional("creator", Schema.TEXT, Summary::creator);
+            .optional("creator", Schema.TEXT, Summary::creator)
+            .optional("name", Schema.TEXT, room -> room.name().isEmpty() ? null : room.name());
 
     private static final Fields<Page> PAGE = Fields.<Page>of()
             .with("rooms", Schema.list(SUMMARY), Page::rooms)
@@ -98,8 +107,8 @@ public final class RoomAdminCommands {
         return List.of(
                 CommandDefinition.readOnly(
                         "xmpp room list",
-                        "[<domain>] [--creator JID] [--limit COUNT] [--offset COUNT]",
-                        "lists rooms, the largest first",
+                        "[<domain>] [--creator JID] [--search TEXT] [--sort ORDER] [--limit COUNT] [--offset COUNT]",
+                        "lists rooms; --search: a part of the address; --sort: size (the largest first; the default) or address",
                         PAGE,
                         RoomAdminCommands::list),
                 // Real JIDs of occupants are shown only to operators who may change the server.
@@ -137,17 +146,28 @@ public final class RoomAdminCommands {
     }
 
     private Page list(Request request) throws ConsoleException {
-        String domain = request.argumentOrNull(0);
+        String given = request.argumentOrNull(0);
+        String domain = given == null ? null : DomainCommands.canonical(given);
         String creator = request.option("--creator");
-        int limit = option(request, "--limit", DEFAULT_PAGE_ROOMS, 1, MAX_PAGE_ROOMS);
-        int offset = option(request, "--offset", 0, 0, Integer.MAX_VALUE);
+        String search = PageOptions.search(request).toLowerCase(Locale.ROOT);
+        Order order = PageOptions.choice(request, "--sort", Order.SIZE);
+        int limit = PageOptions.limit(request, DEFAULT_PAGE_ROOMS, MAX_PAGE_ROOMS);
+        int offset = PageOptions.offset(request);
         ReadBarrier.await(cluster, request);
-        List<Summary> rooms =
-                new ArrayList<>(directory().list(domain == null ? null : DomainCommands.canonical(domain)));
+        Predicate<String> matches =
+                address -> address.contains(search) && (domain == null || address.endsWith("@" + domain));
+        if (order == Order.ADDRESS && creator == null) {
+            return directory().byAddress(domain == null && search.isEmpty() ? null : matches, offset, limit);
+        }
+        List<Summary> rooms = new ArrayList<>(directory().list(domain));
+        rooms.removeIf(room -> !matches.test(room.address()));
         if (creator != null) {
             String wanted =
                     bareJid(creator, "a user, such as alice@example.com").toString();
             rooms.removeIf(room -> !wanted.equals(room.creator()));
+        }
+        if (order == Order.ADDRESS) {
+            rooms.sort(Comparator.comparing(Summary::address));
         }
         return new Page(rooms.stream().skip(offset).limit(limit).toList(), offset, rooms.size());
     }
@@ -196,28 +216,15 @@ public final class RoomAdminCommands {
 
     private Confirmation set(Request request, Setting<Integer> setting, int min) throws ConsoleException {
         String text = request.argument(0);
-        Integer count =
-                text.equalsIgnoreCase("default") ? null : Integer.valueOf(number("the limit", text, min, MAX_LIMIT));
+        Integer count = text.equalsIgnoreCase("default")
+                ? null
+                : Integer.valueOf(PageOptions.number("the limit", text, min, MAX_LIMIT));
         Await.appliedEverywhere(cluster, setting.set(cluster.tables(), count));
         return Confirmation.of(
                 setting.equals(Setting.ROOM_OCCUPANTS)
                         ? "a room may have " + count(directory().maxOccupants(), "occupant") + "; nobody is removed"
                         : "an account may have " + count(directory().maxPersistentRooms(), "persistent room")
                                 + "; existing rooms are kept");
-    }
-
-    private static int option(Request request, String name, int fallback, int min, int max) throws ConsoleException {
-        String text = request.option(name);
-        return text == null ? fallback : number(name, text, min, max);
-    }
-
-    private static int number(String what, String text, int min, int max) throws ConsoleException {
-        long number = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
-        if (number < min || number > max) {
-            throw new ConsoleException(
-                    what + " must be a number from " + min + " to " + max + ", not \"" + text + "\"");
-        }
-        return (int) number;
     }
 
     private static BareJid room(Request request) throws ConsoleException {
@@ -254,11 +261,7 @@ public final class RoomAdminCommands {
         }
         StringBuilder text = new StringBuilder();
         page.rooms().forEach(room -> text.append(line(room)));
-        int shown = page.offset() + page.rooms().size();
-        if (shown < page.total()) {
-            text.append((page.total() - shown) + " more; continue with --offset " + shown + "\n");
-        }
-        return text.toString();
+        return text + PageOptions.continuation(page.offset(), page.rooms().size(), page.total());
     }
 
     private static String text(Details room) {

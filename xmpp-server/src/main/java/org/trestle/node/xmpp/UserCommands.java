@@ -1,7 +1,6 @@
 package org.trestle.node.xmpp;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,18 +27,6 @@ public final class UserCommands {
     private static final Logger log = LoggerFactory.getLogger(UserCommands.class);
     private static final String PASSWORD_FILE = "--password-file";
     private static final String ADMIN = "--admin";
-
-    private static final Fields<Account> USER = Fields.<Account>of()
-            .with("jid", Schema.TEXT, Account::jid)
-            .with("admin", Schema.FLAG, Account::admin)
-            .optional("disabled", Schema.FLAG, account -> account.status().disabled() ? true : null)
-            .optional("guestUntil", Schema.TEXT, account -> account.status().expiry());
-
-    private static final Fields<List<Account>> USERS = Fields.lines(
-            "users",
-            USER,
-            account -> account.jid() + statusSuffix(account),
-            "no users; add one with \"xmpp user add <jid>\"");
 
     private static final Fields<ImportReport.LineError> ERROR = Fields.<ImportReport.LineError>of()
             .with("line", Schema.NUMBER, ImportReport.LineError::line)
@@ -84,7 +71,6 @@ public final class UserCommands {
                         UserCommands::passwd),
                 CommandDefinition.change(
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
-                CommandDefinition.readOnly("xmpp user list", "", "lists the users", USERS, UserCommands::list),
                 CommandDefinition.change(
                         "xmpp user import",
                         "<csv-file>",
@@ -97,11 +83,6 @@ public final class UserCommands {
                         "like import, but also sets the passwords of existing users",
                         IMPORT,
                         (commands, request) -> commands.importAll(request, true)));
-    }
-
-    private List<Account> list(Request request) {
-        ReadBarrier.await(cluster, request);
-        return accounts.list();
     }
 
     private Confirmation add(Request request) throws ConsoleException, IOException {
@@ -161,13 +142,6 @@ public final class UserCommands {
         }
         Await.appliedEverywhere(cluster);
         return report;
-    }
-
-    private static String statusSuffix(Account account) {
-        Instant expiry = account.status().expiry();
-        return (account.admin() ? " (admin)" : "")
-                + (account.status().disabled() ? " (disabled)" : "")
-                + (expiry == null ? "" : " (guest until " + expiry + ")");
     }
 
     private static boolean isComplete(ImportReport report) {

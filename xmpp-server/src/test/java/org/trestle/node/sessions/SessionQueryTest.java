@@ -10,8 +10,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -68,7 +70,7 @@ final class SessionQueryTest {
         return java.util.Objects.requireNonNull(stage.toCompletableFuture().getNow(null));
     }
 
-    private static List<String> shown(MergedResults<ConnectionInfo> results) {
+    private static List<String> shown(SessionPage results) {
         return results.found().stream()
                 .map(person -> person.jid() + " " + person.node())
                 .toList();
@@ -85,7 +87,7 @@ final class SessionQueryTest {
         SessionQuery people =
                 people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("alice@example.com/Phone"));
 
-        MergedResults<ConnectionInfo> all = now(people.connected(""));
+        SessionPage all = now(people.connected("", "", SessionQuery.MAX_RESULTS));
         assertEquals(
                 List.of(
                         "alice@example.com/Phone here",
@@ -103,12 +105,16 @@ final class SessionQueryTest {
 
         assertEquals(
                 List.of("alice@example.com/Phone here", "bob@example.com/phone there"),
-                shown(now(people.connected("PHONE"))));
-        assertEquals(2, now(people.connected("192.0.2")).total());
-        assertEquals(List.of("bob@example.com/phone there"), shown(now(people.connected("there"))));
+                shown(now(people.connected("PHONE", "", SessionQuery.MAX_RESULTS))));
+        assertEquals(
+                2,
+                now(people.connected("192.0.2", "", SessionQuery.MAX_RESULTS)).total());
+        assertEquals(
+                List.of("bob@example.com/phone there"),
+                shown(now(people.connected("there", "", SessionQuery.MAX_RESULTS))));
         assertEquals(
                 List.of("carol@example.com/desk local", "cb1.example.com local"),
-                shown(now(people.connected("local"))));
+                shown(now(people.connected("local", "", SessionQuery.MAX_RESULTS))));
     }
 
     @Test
@@ -118,13 +124,56 @@ final class SessionQueryTest {
                 .toArray(OnlineEndpoint[]::new);
         people(THERE, there, journal(1), crowd);
         SessionQuery people = people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), crowd);
-        MergedResults<ConnectionInfo> all = now(people.connected(""));
+        SessionPage all = now(people.connected("", "", SessionQuery.MAX_RESULTS));
         assertEquals(6 * SessionQuery.MAX_RESULTS, all.total());
         assertEquals(SessionQuery.MAX_RESULTS, all.found().size());
         assertEquals("u00000@example.com/a", all.found().get(1).jid());
         assertEquals(
                 "u00499@example.com/a",
                 all.found().get(SessionQuery.MAX_RESULTS - 1).jid());
+    }
+
+    @Test
+    void pagesCoverEveryConnectionOnce() {
+        OnlineEndpoint bridge =
+                new OnlineEndpoint("a.example.com", OnlineEndpoint.Role.ACTIVE, "192.0.2.8", true, NOON);
+        people(THERE, there, journal(1), session("d@example.com/a"), bridge, session("b@example.com/a"));
+        SessionQuery query =
+                people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), bridge, session("c@example.com/a"));
+        List<String> expected = List.of(
+                "b@example.com/a there",
+                "c@example.com/a here",
+                "d@example.com/a there",
+                "a.example.com here",
+                "a.example.com there");
+        for (int limit = 1; limit <= 6; limit++) {
+            assertEquals(expected, allPages(query, limit), "limit " + limit);
+        }
+    }
+
+    @Test
+    void pagesIncludeTheSessionsOfAnEarlierRelease() {
+        there.register(
+                "sessions",
+                filter -> CompletableFuture.completedFuture(TextRows.encode(List.of(
+                        List.of("2"),
+                        List.of("a@example.com/a", "session", "192.0.2.7", "tls", NOON.toString()),
+                        List.of("c@example.com/a", "session", "192.0.2.7", "tls", NOON.toString())))));
+        SessionQuery query =
+                people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("b@example.com/a"));
+        assertEquals(
+                List.of("a@example.com/a there", "b@example.com/a here", "c@example.com/a there"), allPages(query, 1));
+    }
+
+    private static List<String> allPages(SessionQuery query, int limit) {
+        List<String> all = new ArrayList<>();
+        for (String after = ""; after != null; ) {
+            SessionPage page = now(query.connected("", after, limit));
+            assertEquals(all.size(), page.offset());
+            all.addAll(shown(page));
+            after = page.next();
+        }
+        return all;
     }
 
     @Test

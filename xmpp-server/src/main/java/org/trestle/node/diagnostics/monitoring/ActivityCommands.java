@@ -7,6 +7,9 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.TimeArgument;
+import org.trestle.node.shell.ConsoleException;
 
 /** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
 public final class ActivityCommands implements Capability {
@@ -44,16 +47,26 @@ public final class ActivityCommands implements Capability {
                                 commands.accounts.size())),
                 CommandDefinition.readOnly(
                         "xmpp rates",
-                        "",
-                        "shows the activity of all nodes in the last hour",
+                        "[--last TIME]",
+                        "shows the activity of all nodes in the last hour, or in the last TIME (at most 24h)",
                         ActivityReport.RATES,
-                        (commands, request) -> Await.done(commands.monitor.rates(), TIMEOUT)),
+                        ActivityCommands::rates),
                 CommandDefinition.readOnly(
                         "xmpp log",
                         "",
                         "shows the last lines of the logs of all nodes, the latest first",
                         ActivityReport.LOG,
                         (commands, request) -> Await.done(commands.monitor.log(), TIMEOUT)));
+    }
+
+    private ActivityRange rates(Request request) throws ConsoleException {
+        String text = request.option("--last");
+        Duration length =
+                text == null ? Duration.ofHours(1) : TimeArgument.parseDuration(text, ActivityHistory.RETENTION);
+        if (length.compareTo(ActivityHistory.INTERVAL) < 0) {
+            throw new ConsoleException("\"" + text + "\" is too short; the minimum is 10s");
+        }
+        return Await.done(monitor.rates(length), TIMEOUT);
     }
 
     @Override

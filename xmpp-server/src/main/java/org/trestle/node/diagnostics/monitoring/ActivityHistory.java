@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The activity of this node during the last hour. Thread-safe. */
+/** The activity of this node during the last day. Thread-safe. */
 final class ActivityHistory {
     static final Duration INTERVAL = Duration.ofSeconds(10);
-    static final int MAX_SAMPLES = 360;
+    static final Duration RETENTION = Duration.ofHours(24);
+    private static final long MAX_SAMPLES = RETENTION.dividedBy(INTERVAL);
 
     /** Reads the current totals and labels them with the given slot. */
     private final Function<Long, ActivitySample> counters;

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +58,15 @@ public final class ActivityMonitor implements AutoCloseable {
         this.query = new ClusterQuery(cluster, timers::nanos, delays::add);
         query.register(LOG, () -> tail.lines().stream().map(RecentLogLine::row).toList());
         query.register(LOAD, () -> LoadSnapshot.of(counters, timers.now()).rows());
-        query.register(
-                RATES, () -> samples.all().stream().map(ActivitySample::row).toList());
+        query.register(RATES, seconds -> CompletableFuture.completedFuture(localRates(seconds)));
+    }
+
+    /** Builds the reply to the rates RPC. Earlier releases send no range, and expect the last hour. */
+    private List<List<String>> localRates(String seconds) {
+        Duration length = seconds.isEmpty() ? Duration.ofHours(1) : Duration.ofSeconds(Long.parseLong(seconds));
+        return ActivityRange.of(samples.all().stream(), length, ActivityHistory.slot(timers.now())).samples().stream()
+                .map(ActivitySample::row)
+                .toList();
     }
 
     void begin() {
@@ -109,19 +116,12 @@ public final class ActivityMonitor implements AutoCloseable {
         });
     }
 
-    /** Returns the summed activity of all nodes, the oldest sample first. */
-    CompletionStage<List<ActivitySample>> rates() {
-        return query.query(RATES).thenApply(answers -> {
-            Map<Long, ActivitySample> all = new TreeMap<>();
-            answers.rows()
-                    .values()
-                    .forEach(rows -> rows.stream()
-                            .map(ActivitySample::of)
-                            .forEach(sample -> all.merge(sample.slot(), sample, ActivitySample::plus)));
-            // The current interval has not ended on every node.
-            all.remove(ActivityHistory.slot(timers.now()));
-            return List.copyOf(all.values());
-        });
+    /** Returns the summed activity of all nodes during the last {@code length}. */
+    CompletionStage<ActivityRange> rates(Duration length) {
+        long now = ActivityHistory.slot(timers.now());
+        return query.query(RATES, Long.toString(length.toSeconds()))
+                .thenApply(answers -> ActivityRange.of(
+                        answers.rows().values().stream().flatMap(List::stream).map(ActivitySample::of), length, now));
     }
 
     /**

@@ -51,14 +51,15 @@ final class ActivityReport {
             .withText(loads -> loads.nodes().stream().map(ActivityReport::line).collect(Collectors.joining())
                     + loads.locations().stream().map(ActivityReport::line).collect(Collectors.joining()));
 
-    static final Fields<List<ActivitySample>> RATES = Fields.<List<ActivitySample>>of()
-            .with("secondsEach", Schema.NUMBER, samples -> ActivityHistory.INTERVAL.toSeconds())
+    static final Fields<ActivityRange> RATES = Fields.<ActivityRange>of()
+            .with("secondsEach", Schema.NUMBER, range -> range.interval().toSeconds())
             .optional(
                     "since",
                     Schema.TEXT,
-                    samples -> samples.isEmpty()
+                    range -> range.samples().isEmpty()
                             ? null
-                            : Instant.ofEpochSecond(samples.get(0).slot() * ActivityHistory.INTERVAL.toSeconds()))
+                            : Instant.ofEpochSecond(
+                                    range.samples().get(0).slot() * ActivityHistory.INTERVAL.toSeconds()))
             .with("stanzas", Schema.list(Schema.NUMBER), each(ActivitySample::stanzas))
             .with("logins", Schema.list(Schema.NUMBER), each(ActivitySample::logins))
             .with("bytesRelayed", Schema.list(Schema.NUMBER), each(ActivitySample::bytes))
@@ -88,9 +89,9 @@ final class ActivityReport {
         };
     }
 
-    private static Fields.Getter<List<ActivitySample>, Collection<? extends Number>> each(
+    private static Fields.Getter<ActivityRange, Collection<? extends Number>> each(
             ToLongFunction<ActivitySample> part) {
-        return samples -> samples.stream().mapToLong(part).boxed().toList();
+        return range -> range.samples().stream().mapToLong(part).boxed().toList();
     }
 
     private static String roundTrip(NodeLoad node) {
@@ -125,9 +126,10 @@ final class ActivityReport {
                 + (nodes.size() < 2 ? "" : ", standby on " + String.join(", ", nodes.subList(1, nodes.size()))) + "\n";
     }
 
-    private static String sums(List<ActivitySample> samples) {
+    private static String sums(ActivityRange range) {
+        List<ActivitySample> samples = range.samples();
         ActivitySample all = samples.stream().reduce(new ActivitySample(0, 0, 0, 0, 0), ActivitySample::plus);
-        return "In the last " + DurationText.format(ActivityHistory.INTERVAL.multipliedBy(samples.size())) + ": "
+        return "In the last " + DurationText.format(range.interval().multipliedBy(samples.size())) + ": "
                 + all.stanzas()
                 + " stanzas, " + all.logins() + " logins, " + all.bytes() + " bytes relayed, " + all.refusals()
                 + " refusals\n";

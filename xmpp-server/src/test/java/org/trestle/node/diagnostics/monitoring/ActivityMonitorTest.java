@@ -63,8 +63,12 @@ final class ActivityMonitorTest {
     void ratesAreThoseOfAllNodesAndOfOneHour() {
         hour(first, 10);
         hour(second, 20);
-        List<ActivitySample> rates = first.watch.rates().toCompletableFuture().join();
-        assertEquals(ActivityHistory.MAX_SAMPLES, rates.size());
+        List<ActivitySample> rates = first.watch
+                .rates(Duration.ofHours(1))
+                .toCompletableFuture()
+                .join()
+                .samples();
+        assertEquals(ActivityRange.MAX_POINTS, rates.size());
         ActivitySample last = rates.get(rates.size() - 1);
         assertEquals(new ActivitySample(last.slot(), 300, 30, 3000, 6), last);
     }

@@ -3,8 +3,10 @@ package org.trestle.xmpp.feature.muc.maintenance;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
@@ -22,7 +24,7 @@ import org.trestle.xmpp.jid.BareJid;
 
 /**
  * Lists, describes and destroys rooms for operators. It uses only the replicated tables, so it also works on a node where
- * XMPP is disabled. Listing reads every row of every room and must not run on an event loop.
+ * XMPP is disabled. {@link #list} reads every row of every room and must not run on an event loop.
  */
 public record RoomDirectory(Tables tables) {
     /**
@@ -33,6 +35,7 @@ public record RoomDirectory(Tables tables) {
      */
     public record Summary(
             String address,
+            String name,
             long bytes,
             int occupants,
             boolean persistent,
@@ -83,19 +86,43 @@ public record RoomDirectory(Tables tables) {
         return rooms;
     }
 
+    /** One page of a list of rooms. {@code total} counts the rooms on all pages. */
+    public record Page(List<Summary> rooms, int offset, int total) {}
+
+    /**
+     * Returns one page of the rooms in the order of their addresses. It reads the rows of only these rooms; a filter
+     * additionally tests every address.
+     *
+     * @param filter selects rooms by their address; null selects all
+     */
+    public Page byAddress(@Nullable Predicate<String> filter, int offset, int limit) {
+        List<Summary> rooms = new ArrayList<>();
+        int position = filter == null ? offset : 0;
+        Iterator<Row> rows = tables.rowsFrom(RoomStore.ROOMS, position);
+        while (rows.hasNext() && (filter != null || rooms.size() < limit)) {
+            Row row = rows.next();
+            if ((filter == null || filter.test(row.key())) && position++ >= offset && rooms.size() < limit) {
+                String address = row.key();
+                long bytes = parts(address).stream().mapToLong(Part::bytes).sum();
+                int occupants = tables.rows(RoomStore.OCCUPANTS, address + "/").size();
+                rooms.add(summary(address, Room.decode(row), bytes, occupants));
+            }
+        }
+        return new Page(rooms, offset, filter == null ? tables.size(RoomStore.ROOMS) : position);
+    }
+
     private Summary summary(String address, Room room, long bytes, int occupants) {
         String creator = RoomCostModel.creator(tables, address, room);
         return new Summary(
-                address, bytes, occupants, room.config().persistent(), address.equals(creator) ? null : creator);
+                address,
+                room.config().name(),
+                bytes,
+                occupants,
+                room.config().persistent(),
+                address.equals(creator) ? null : creator);
     }
 
-    /** Returns null if there is no such room. */
-    public @Nullable Details describe(BareJid jid) {
-        String address = jid.toString();
-        Row row = tables.get(RoomStore.ROOMS, address);
-        if (row == null) {
-            return null;
-        }
+    private List<Part> parts(String address) {
         List<Part> parts = new ArrayList<>();
         for (String table : tables.names()) {
             if (RoomStore.isRoomTable(table)) {
@@ -108,6 +135,17 @@ public record RoomDirectory(Tables tables) {
                 }
             }
         }
+        return parts;
+    }
+
+    /** Returns null if there is no such room. */
+    public @Nullable Details describe(BareJid jid) {
+        String address = jid.toString();
+        Row row = tables.get(RoomStore.ROOMS, address);
+        if (row == null) {
+            return null;
+        }
+        List<Part> parts = parts(address);
         Room room = Room.decode(row);
         RoomConfig config = room.config();
         List<Occupant> occupants = RoomRemoval.occupants(tables, address);

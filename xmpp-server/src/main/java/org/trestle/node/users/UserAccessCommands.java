@@ -1,0 +1,95 @@
+package org.trestle.node.users;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.prep.Prepared;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Request;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** The commands that disable and enable a user's account, and that end a user's sessions. */
+public final class UserAccessCommands {
+    private final Cluster cluster;
+    private final Accounts accounts;
+
+    public UserAccessCommands(Cluster cluster, Accounts accounts) {
+        this.cluster = cluster;
+        this.accounts = accounts;
+    }
+
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<UserAccessCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.change(
+                        "xmpp user disable",
+                        "<jid>",
+                        "refuses a user's logins and ends the user's sessions; keeps the account and its data",
+                        UserAccessCommands::disable),
+                CommandDefinition.change(
+                        "xmpp user enable", "<jid>", "allows a disabled user to log in", UserAccessCommands::enable),
+                CommandDefinition.change(
+                        "xmpp user disconnect",
+                        "<jid>",
+                        "ends all sessions of a user, or the one session that a full JID names",
+                        UserAccessCommands::disconnect));
+    }
+
+    private Confirmation disable(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), false));
+        String jid = Prepared.bareJid(request.argument(0));
+        List<Binding> sessions = cluster.directory().bindings(jid);
+        end(sessions);
+        return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
+    }
+
+    private Confirmation enable(Request request) throws ConsoleException {
+        Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), true));
+        return Confirmation.of("user " + Prepared.bareJid(request.argument(0)) + " enabled");
+    }
+
+    private Confirmation disconnect(Request request) throws ConsoleException {
+        Jid jid = Jid.parse(request.argument(0));
+        if (!(jid instanceof BareJid || jid instanceof FullJid)) {
+            throw new ConsoleException("\"" + request.argument(0)
+                    + "\" is not the JID of a user or a session, such as alice@example.com or alice@example.com/phone");
+        }
+        Await.done(cluster.tables().barrier(), Await.CHANGE_TIMEOUT);
+        String resource = jid.resource();
+        List<Binding> sessions = cluster.directory().bindings(jid.bare().toString()).stream()
+                .filter(binding -> resource == null || binding.resource().equals(resource))
+                .toList();
+        if (sessions.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING, jid + " has no session; \"xmpp sessions\" lists the sessions");
+        }
+        end(sessions);
+        return Confirmation.of(count(sessions) + " of " + jid.bare() + " ended");
+    }
+
+    /** Removes the sessions from the directory, which makes their nodes close the streams. */
+    private void end(List<Binding> sessions) throws ConsoleException {
+        CompletableFuture<?>[] removals = sessions.stream()
+                .map(binding -> cluster.directory()
+                        .unbind(binding.account(), binding.resource(), binding.session())
+                        .toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new);
+        Await.appliedEverywhere(cluster, CompletableFuture.allOf(removals));
+    }
+
+    private static String count(List<Binding> sessions) {
+        return sessions.size() + (sessions.size() == 1 ? " session" : " sessions");
+    }
+}
