@@ -37,6 +37,7 @@ import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiCommands;
 import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.pki.usage.CertificateUsageCommands;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.sessions.SessionCommands;
 import org.trestle.node.sessions.SessionQuery;
@@ -93,6 +94,7 @@ final class Capabilities {
             NodeDrain drain,
             SupportCommands.Parts support,
             SyslogCommands syslog,
+            CertificateUsageCommands certificates,
             Capability hostChecks) {}
 
     static List<Capability> of(Dependencies dependencies) {
@@ -137,6 +139,7 @@ final class Capabilities {
                 new BridgeSetupCommands(dependencies.spaces()),
                 new SshCommands(dependencies.ssh()),
                 new PkiCommands(dependencies.settings(), dependencies.files()),
+                dependencies.certificates(),
                 new TurnCapability(dependencies.cluster(), identities, dependencies.turn(), dependencies.refusals()),
                 new DnsCommands(dependencies.dns()),
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
@@ -188,6 +191,7 @@ final class Capabilities {
         all.addAll(BridgeSetupCommands.definitions());
         all.addAll(SshCommands.definitions());
         all.addAll(PkiCommands.definitions());
+        all.addAll(CertificateUsageCommands.definitions());
         all.addAll(TurnCapability.definitions());
         all.addAll(DnsCommands.definitions());
         all.addAll(ProbeCommands.definitions());

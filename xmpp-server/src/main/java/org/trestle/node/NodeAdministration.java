@@ -22,6 +22,8 @@ import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.pki.usage.CertificateUsageCommands;
+import org.trestle.node.pki.usage.LocalCertificateUses;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -150,6 +152,10 @@ final class NodeAdministration {
                         timers)),
                 support(),
                 new SyslogCommands(monitoring.syslog, services.changes),
+                new CertificateUsageCommands(
+                        new ClusterQuery(cluster),
+                        new LocalCertificateUses(services.keys, services.turn),
+                        services.queryExecutor),
                 monitoring.diagnosis.hostChecks()));
     }
 

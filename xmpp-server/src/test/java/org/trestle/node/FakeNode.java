@@ -76,6 +76,7 @@ import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiFileResolver;
+import org.trestle.node.pki.usage.FakeCertificateUses;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.DirectorySessionLister;
 import org.trestle.node.sessions.FakeNodeRpc;
@@ -422,6 +423,7 @@ final class FakeNode implements XmppControl, Membership {
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 syslog,
+                FakeCertificateUses.of(cluster(), new FakeCluster(second)),
                 new FakeHostChecks(() -> hostFindings)));
         for (Capability each : all) {
             if (each instanceof SupportCommands answering) {

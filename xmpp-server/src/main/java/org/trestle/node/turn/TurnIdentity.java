@@ -93,7 +93,7 @@ public final class TurnIdentity {
     /**
      * Returns the problems with the relay's own certificate, excluding one that it shares with the node. Thread-safe.
      */
-    List<CertificateProblem> problems() {
+    public List<CertificateProblem> problems() {
         CertificateProblem ending =
                 now().equals(fallback.get()) ? null : CertificateExpiryTracker.ofRelay(now(), clock.get());
         return Stream.of(ending, source.problem()).filter(Objects::nonNull).toList();

@@ -1,0 +1,140 @@
+package org.trestle.node.pki.usage;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.shell.ConsoleException;
+
+/** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
+public final class CertificateUsageCommands implements Capability {
+    private static final String RPC = "pki.usage";
+    /** This is longer than the timeout of the RPC to each node. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private record NodeUse(String node, CertificateUse use) {
+        @Override
+        public String toString() {
+            String service = switch (use.service()) {
+                case "node" -> "XMPP, call bridges and HTTPS";
+                case "domain" -> "clients of " + use.domain();
+                default -> use.service();
+            };
+            return node + ": " + service + " (" + use.file() + ")";
+        }
+    }
+
+    private record UsedCertificate(CertificateUse.Details details, List<NodeUse> uses) {
+        List<String> problems() {
+            return uses.stream()
+                    .flatMap(each -> each.use().problems().stream())
+                    .distinct()
+                    .toList();
+        }
+    }
+
+    private record UsageReport(List<UsedCertificate> certificates, List<String> unresponsive) {}
+
+    private static final Fields<NodeUse> USE = Fields.<NodeUse>of()
+            .with("node", Schema.TEXT, NodeUse::node)
+            .with("service", Schema.TEXT, each -> each.use().service())
+            .optional(
+                    "domain",
+                    Schema.TEXT,
+                    each -> each.use().domain().isEmpty() ? null : each.use().domain())
+            .with("file", Schema.TEXT, each -> each.use().file());
+
+    private static final Fields<UsedCertificate> CERTIFICATE = Fields.<UsedCertificate>of()
+            .with("Subject", "subject", Schema.TEXT, each -> each.details().subject())
+            .with(
+                    "Names",
+                    "names",
+                    Schema.list(Schema.TEXT),
+                    each -> each.details().names())
+            .with("Issuer", "issuer", Schema.TEXT, each -> each.details().issuer())
+            .with("Valid from", "validFrom", Schema.TEXT, each -> each.details().validFrom())
+            .with(
+                    "Valid until",
+                    "validUntil",
+                    Schema.TEXT,
+                    each -> each.details().validUntil())
+            .with("SHA-256", "sha256", Schema.TEXT, each -> each.details().sha256())
+            .with("Used by", "uses", Schema.column(USE), UsedCertificate::uses)
+            .optional(
+                    "Problem",
+                    "problems",
+                    Schema.column(Schema.TEXT),
+                    each -> each.problems().isEmpty() ? null : each.problems());
+
+    private static final Fields<UsageReport> REPORT = Fields.<UsageReport>of()
+            .with("certificates", Schema.list(CERTIFICATE), UsageReport::certificates)
+            .with("silentNodes", Schema.list(Schema.TEXT), UsageReport::unresponsive)
+            .withText(report -> Fields.blocks("certificates", CERTIFICATE, "no certificates")
+                    .text(report.certificates()));
+
+    private final ClusterQuery query;
+
+    /** @param executor builds the replies to other nodes */
+    public CertificateUsageCommands(ClusterQuery query, Supplier<List<CertificateUse>> local, Executor executor) {
+        this.query = query;
+        query.register(
+                RPC,
+                parameter -> CompletableFuture.completedFuture(local)
+                        .thenApplyAsync(
+                                uses -> uses.get().stream()
+                                        .map(CertificateUse::row)
+                                        .toList(),
+                                executor));
+    }
+
+    @Override
+    public String name() {
+        return "certificate usage";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<CertificateUsageCommands, ?>> definitions() {
+        return List.of(CommandDefinition.readOnly(
+                "pki usage",
+                "",
+                "shows the certificates that all nodes present and where each is used, the first to expire first",
+                REPORT,
+                CertificateUsageCommands::usage));
+    }
+
+    private UsageReport usage(Request request) throws ConsoleException {
+        ClusterQuery.Replies replies = Await.done(query.query(RPC), TIMEOUT);
+        replies.unresponsive()
+                .forEach(node -> request.progress(
+                        node + " does not respond or runs an earlier release: its certificates are not shown"));
+        Map<CertificateUse.Details, List<NodeUse>> uses = new LinkedHashMap<>();
+        replies.rows()
+                .forEach((node, rows) -> rows.stream()
+                        .map(CertificateUse::of)
+                        .forEach(use -> uses.computeIfAbsent(use.certificate(), details -> new ArrayList<>())
+                                .add(new NodeUse(node, use))));
+        return new UsageReport(
+                uses.entrySet().stream()
+                        .map(each -> new UsedCertificate(each.getKey(), each.getValue()))
+                        .sorted(Comparator.comparing(each -> each.details().validUntil()))
+                        .toList(),
+                replies.unresponsive());
+    }
+}
