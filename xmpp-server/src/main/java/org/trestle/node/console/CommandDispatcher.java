@@ -18,6 +18,9 @@ import org.trestle.turn.journal.TerminalEscaper;
 
 /** Parses a command line, runs the command, and prints its result. */
 public final class CommandDispatcher implements Console {
+    /** In help, a longer usage does not push the summaries of the other commands to the right. */
+    private static final int MAX_USAGE_COLUMNS = 81;
+
     private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);
     private static final String JSON = "--json";
     private static final String HELP = "--help";
@@ -205,12 +208,13 @@ public final class CommandDispatcher implements Console {
         }
         int width = shown.stream()
                 .mapToInt(candidate -> candidate.line().length())
+                .filter(length -> length <= MAX_USAGE_COLUMNS)
                 .max()
                 .orElse(0);
         StringBuilder text = new StringBuilder();
         for (ConsoleCommand<?> candidate : shown) {
             text.append(candidate.line())
-                    .append(" ".repeat(width - candidate.line().length() + 2))
+                    .append(" ".repeat(Math.max(0, width - candidate.line().length()) + 2))
                     .append(candidate.summary())
                     .append('\n');
         }
