@@ -72,13 +72,16 @@ public interface Accounts {
     }
 
     /**
-     * Imports accounts from a CSV file (see {@link org.trestle.auth.csv.CsvTable}). Invalid lines are reported and
+     * Imports accounts from a CSV file (see {@link org.trestle.auth.csv.AccountColumns}). Invalid lines are reported and
      * skipped; all others are written. Repeating an interrupted import resumes it.
      *
      * @param passwords whether existing accounts get the passwords from the file; otherwise they are left unchanged
      * @param shouldContinue called after every batch on an import thread; the import stops if it returns false
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
+
+    /** Returns what {@link #importAll} would do with each row, and changes nothing. */
+    ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException;
 
     /**
      * Passes the bare JID of each deleted account to the listener, on the apply thread. The listener must not block.

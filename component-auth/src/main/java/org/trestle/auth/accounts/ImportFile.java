@@ -1,12 +1,20 @@
 package org.trestle.auth.accounts;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.ImportPreview.Action;
+import org.trestle.auth.accounts.ImportPreview.RowAction;
+import org.trestle.auth.accounts.ImportReport.LineError;
+import org.trestle.auth.csv.AccountColumns;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
+import org.trestle.auth.csv.PasswordFieldCheck;
 import org.trestle.auth.csv.TextDecoder;
 import org.trestle.auth.prep.Prepared;
 
@@ -14,87 +22,162 @@ import org.trestle.auth.prep.Prepared;
  * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,
  * because with swapped columns or a missing comma the address field contains a password.
  */
-record ImportFile(List<Entry> entries, int refused, List<ImportReport.LineError> errors) {
+record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> invalidLines) {
+    private static final Pattern LINE_BREAK = Pattern.compile("\\R");
+    private static final Pattern SEPARATOR = Pattern.compile("[,;\t]");
 
     /** One account to import, with its prepared bare JID and password. */
-    record Entry(String jid, String password) {
+    record Entry(int line, String jid, String password) {
         @Override
         public String toString() {
-            return "Wanted[" + jid + "]";
+            return "Entry[" + jid + "]";
         }
     }
 
+    /** Throws if the file contains no rows, or if its columns cannot be identified. */
     static ImportFile read(byte[] file, ServedDomains domains) throws AccountException {
-        CsvTable sheet = CsvTable.read(file, List.of(CsvTable.ADDRESS, CsvTable.PASSWORD));
-        int address = address(sheet, domains);
-        int password = password(sheet, address);
-        int width = sheet.heading().isEmpty() ? 2 : sheet.heading().size();
+        List<CsvRow> rows = CsvTable.parse(file);
+        if (rows.isEmpty()) {
+            throw nothingImported("the file is empty; expected lines of the form jid,password");
+        }
+        AccountColumns columns;
+        try {
+            columns = AccountColumns.of(rows, field -> isServed(field, domains));
+        } catch (IllegalArgumentException ambiguous) {
+            throw nothingImported(String.valueOf(ambiguous.getMessage()));
+        }
+        CsvRow heading = columns.heading();
+        int usualWidth = usualWidth(rows.subList(heading == null ? 0 : rows.indexOf(heading) + 1, rows.size()));
         List<Entry> entries = new ArrayList<>();
-        List<ImportReport.LineError> errors = new ArrayList<>();
+        List<LineError> errors = new ArrayList<>();
         Map<String, Integer> seen = new HashMap<>();
-        int refused = 0;
-        for (CsvRow row : sheet.rows()) {
-            try {
-                Entry account = account(row, width, address, password, domains);
-                Integer earlier = seen.putIfAbsent(account.jid(), row.line());
-                if (earlier != null) {
-                    throw new IllegalArgumentException("the same user as in line " + earlier);
+        for (CsvRow row : rows) {
+            if (heading != null && row.line() < heading.line()) {
+                if (row.fields().size() > 1 && isServed(row.field(columns.address()), domains)) {
+                    errors.add(new LineError(row.line(), "it is above the heading in line " + heading.line()));
                 }
-                entries.add(account);
-            } catch (IllegalArgumentException wrong) {
-                refused++;
-                if (errors.size() < ImportReport.ERRORS_KEPT) {
-                    errors.add(new ImportReport.LineError(row.line(), String.valueOf(wrong.getMessage())));
+            } else if (!columns.isHeading(row)) {
+                try {
+                    checkShape(row, columns, usualWidth, domains);
+                    Entry account = account(row, columns, domains);
+                    Integer earlier = seen.putIfAbsent(account.jid(), row.line());
+                    if (earlier != null) {
+                        throw new IllegalArgumentException("the same user as in line " + earlier);
+                    }
+                    entries.add(account);
+                } catch (IllegalArgumentException wrong) {
+                    errors.add(new LineError(row.line(), String.valueOf(wrong.getMessage())));
                 }
             }
         }
-        return new ImportFile(entries, refused, errors);
-    }
-
-    /**
-     * Finds the address column. It prefers the column with the most addresses in served domains, because a password may
-     * also look like an address.
-     */
-    private static int address(CsvTable sheet, ServedDomains domains) {
-        int served = sheet.columnMatchingMost(field -> {
-            String jid = jid(field);
-            return jid != null && domains.serves(jid);
-        });
-        int named = sheet.columnNamed("jid"::equals);
-        int any = named >= 0 ? named : sheet.columnNamed(CsvTable.ADDRESS::contains);
-        return served >= 0 ? served : Math.max(any, 0);
-    }
-
-    private static int password(CsvTable sheet, int address) throws AccountException {
-        if (!sheet.heading().isEmpty()) {
-            return sheet.columnNamed(CsvTable.PASSWORD::contains);
+        if (entries.isEmpty() && errors.isEmpty()) {
+            throw nothingImported("the file has a heading but no users");
         }
-        long wide = sheet.rows().stream().filter(row -> row.fields().size() > 2).count();
-        if (address > 1 || 2 * wide > sheet.rows().size()) {
-            throw new AccountException(
-                    "most lines of the file have more than two columns, and nothing says which one is "
-                            + "the password; write their names into the first line, such as jid,password,name");
-        }
-        return 1 - address;
+        return new ImportFile(columns, entries, errors);
     }
 
-    private static Entry account(CsvRow row, int width, int address, int password, ServedDomains domains) {
+    private static AccountException nothingImported(String reason) {
+        return new AccountException("nothing was imported: " + reason);
+    }
+
+    int refused() {
+        return invalidLines.size();
+    }
+
+    /** Returns the invalid lines that a report lists. */
+    List<LineError> errors() {
+        return invalidLines.subList(0, Math.min(invalidLines.size(), ImportReport.ERRORS_KEPT));
+    }
+
+    /** @param passwords whether existing accounts get the passwords from the file */
+    ImportPreview preview(Predicate<String> exists, boolean passwords) {
+        List<RowAction> rows = new ArrayList<>();
+        for (Entry entry : entries) {
+            Action action = !exists.test(entry.jid()) ? Action.ADD : passwords ? Action.UPDATE : Action.UNCHANGED;
+            rows.add(new RowAction(entry.line(), action, entry.jid(), null));
+        }
+        invalidLines.forEach(error -> rows.add(new RowAction(error.line(), Action.REFUSE, null, error.reason())));
+        rows.sort(Comparator.comparingInt(RowAction::line));
+        CsvRow heading = columns.heading();
+        return new ImportPreview(
+                heading == null ? 0 : heading.line(), columns.address() + 1, columns.password() + 1, rows);
+    }
+
+    /** Returns the number of fields that most rows have, or 0 if no number has a majority. */
+    private static int usualWidth(List<CsvRow> rows) {
+        Map<Integer, Integer> counts = new HashMap<>();
+        rows.forEach(row -> counts.merge(row.width(), 1, Integer::sum));
+        return counts.entrySet().stream()
+                .filter(count -> 2 * count.getValue() > rows.size())
+                .mapToInt(Map.Entry::getKey)
+                .findAny()
+                .orElse(0);
+    }
+
+    /** Refuses a row whose fields may have moved to other columns, or that has swallowed the following rows. */
+    private static void checkShape(CsvRow row, AccountColumns columns, int usualWidth, ServedDomains domains) {
         if (row.error() != null) {
             throw new IllegalArgumentException(row.error());
         }
+        CsvRow heading = columns.heading();
+        int named = heading == null ? 2 : heading.fields().size();
         int fields = row.fields().size();
-        if (fields < 2 || fields > width) {
+        if (fields < 2 || (named == 2 && fields > 2)) {
             throw new IllegalArgumentException("expected jid,password but found "
                     + (fields < 2 ? "one field" : fields + " fields (put quotes around a password with a comma)"));
         }
-        String jid = jid(row.field(address));
+        if (heading == null || named == 2) {
+            return;
+        }
+        boolean regular = row.width() == named || row.width() == heading.width() || row.width() == usualWidth;
+        if (fields > named || (row.width() > named && !regular)) {
+            throw new IllegalArgumentException("found " + row.width() + " fields, but the heading has " + named
+                    + " (put quotes around a field that contains the separator)");
+        }
+        if (row.width() < named && Math.max(columns.address(), columns.password()) > 1) {
+            throw new IllegalArgumentException("found " + row.width() + " fields, but the heading has " + named
+                    + " (keep the separators of empty fields)");
+        }
+        for (String field : row.fields()) {
+            if (LINE_BREAK.splitAsStream(field).skip(1).anyMatch(line -> isAccountRow(line, columns, domains))) {
+                throw new IllegalArgumentException(
+                        "a quoted field includes the users of the following lines; close its quote");
+            }
+        }
+    }
+
+    private static boolean isAccountRow(String line, AccountColumns columns, ServedDomains domains) {
+        String[] fields = SEPARATOR.split(line, -1);
+        return fields.length > Math.max(columns.address(), columns.password())
+                && isServed(fields[columns.address()], domains);
+    }
+
+    private static Entry account(CsvRow row, AccountColumns columns, ServedDomains domains) {
+        String jid = jid(row.field(columns.address()));
         if (jid == null) {
-            throw new IllegalArgumentException("field " + (address + 1) + " is no user@domain");
+            throw new IllegalArgumentException("field " + (columns.address() + 1) + " is no user@domain");
         }
         if (!domains.serves(jid)) {
             throw new IllegalArgumentException(domains.notServedMessage());
         }
-        return new Entry(jid, Prepared.password(row.field(password)));
+        if (jid.startsWith("#")) {
+            throw new IllegalArgumentException("the address starts with #, but CSV has no comments; delete the line");
+        }
+        String password = row.field(columns.password());
+        if (columns.heading() == null && isServed(password, domains)) {
+            throw new IllegalArgumentException("both fields are addresses; use \"xmpp user import-contacts\" for "
+                    + "contacts, or add the heading jid,password");
+        }
+        String problem = PasswordFieldCheck.problem(password);
+        if (problem != null) {
+            throw new IllegalArgumentException(problem);
+        }
+        return new Entry(row.line(), jid, Prepared.password(password));
+    }
+
+    private static boolean isServed(String field, ServedDomains domains) {
+        String jid = jid(field);
+        return jid != null && domains.serves(jid);
     }
 
     private static @Nullable String jid(String field) {

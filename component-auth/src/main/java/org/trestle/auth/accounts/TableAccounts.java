@@ -276,6 +276,11 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
+    public ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException {
+        return ImportFile.read(file, domains).preview(jid -> tables.get(TABLE, jid) != null, passwords);
+    }
+
+    @Override
     public Subscription onDeleted(Consumer<String> listener) {
         return tables.watch(TABLE, (before, after) -> {
             if (before != null && after == null) {

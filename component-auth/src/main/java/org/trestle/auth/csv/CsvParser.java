@@ -35,20 +35,20 @@ final class CsvParser {
             List<String> fields = new ArrayList<>();
             String error = fields(start, fields);
             if (error != null) {
-                return new CsvRow(number, List.of(), error);
+                return CsvRow.invalid(number, error);
             }
             if (!fields.stream().allMatch(TextDecoder::isFullyDecoded)) {
-                return new CsvRow(
-                        number, List.of(), "not UTF-8; " + TextDecoder.ADVICE + " (Excel calls it \"CSV UTF-8\")");
+                return CsvRow.invalid(number, "not UTF-8; " + TextDecoder.ADVICE + " (Excel calls it \"CSV UTF-8\")");
             }
             while (position < at) { // a quoted field spanned several lines
                 skipLine(endOfLine(position));
             }
+            int width = fields.size();
             while (!fields.isEmpty() && fields.get(fields.size() - 1).isEmpty()) {
                 fields.remove(fields.size() - 1);
             }
             if (!fields.isEmpty()) {
-                return new CsvRow(number, fields, null);
+                return new CsvRow(number, fields, width, null);
             }
         }
         return null;

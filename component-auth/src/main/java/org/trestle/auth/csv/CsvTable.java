@@ -3,7 +3,6 @@ package org.trestle.auth.csv;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -15,55 +14,6 @@ import java.util.regex.Pattern;
  * @param rows the rows after the header
  */
 public record CsvTable(List<String> heading, List<CsvRow> rows) {
-    /** Common names of the address column and of the password column. */
-    public static final Set<String> ADDRESS = Set.of(
-            "jid",
-            "xmpp",
-            "address",
-            "user",
-            "username",
-            "login",
-            "account",
-            "email",
-            "mail",
-            "adresse",
-            "benutzer",
-            "benutzername",
-            "konto",
-            "utilisateur",
-            "identifiant",
-            "compte",
-            "courriel",
-            "usuario",
-            "cuenta",
-            "correo",
-            "المستخدم",
-            "اسمالمستخدم",
-            "الحساب",
-            "البريدالإلكتروني",
-            "البريدالالكتروني",
-            "کاربر",
-            "نامکاربری",
-            "حساب",
-            "ایمیل");
-
-    public static final Set<String> PASSWORD = Set.of(
-            "password",
-            "pass",
-            "passwd",
-            "secret",
-            "passwort",
-            "kennwort",
-            "motdepasse",
-            "mdp",
-            "contraseña",
-            "clave",
-            "كلمةالمرور",
-            "كلمةالسر",
-            "رمزعبور",
-            "گذرواژه",
-            "کلمهعبور");
-
     /** The magic numbers of spreadsheet files: ZIP for .xlsx, .ods and .numbers, and OLE for .xls. */
     private static final List<byte[]> WORKBOOKS =
             List.of(new byte[] {'P', 'K', 3, 4}, new byte[] {(byte) 0xD0, (byte) 0xCF, 0x11, (byte) 0xE0});
@@ -76,19 +26,19 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     private static final String SEPARATOR_IS = "sep=";
 
     /** The number of rows searched for a header, and the number of rows sampled to detect the separator. */
-    private static final int MAX_ROWS_ABOVE_HEADER = 20;
+    static final int MAX_ROWS_ABOVE_HEADER = 20;
 
-    private static final int SAMPLE_ROWS = 200;
+    static final int SAMPLE_ROWS = 200;
 
     public CsvTable {
         heading = List.copyOf(heading);
         rows = List.copyOf(rows);
     }
 
-    /** Parses a file. A row is the header if it contains one name from each set in {@code wanted}. */
-    public static CsvTable read(byte[] file, List<Set<String>> wanted) {
+    /** Returns the non-empty rows of a file, including any titles and headings. */
+    public static List<CsvRow> parse(byte[] file) {
         if (isWorkbook(file)) {
-            return new CsvTable(List.of(), List.of(new CsvRow(1, List.of(), WORKBOOK)));
+            return List.of(CsvRow.invalid(1, WORKBOOK));
         }
         String text = TextDecoder.decode(file);
         CsvParser records = new CsvParser(text, separator(text));
@@ -99,9 +49,14 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
         if (!rows.isEmpty() && rows.get(0).field(0).startsWith(SEPARATOR_IS)) {
             rows.remove(0);
         }
+        return rows;
+    }
+
+    /** Parses a file. A row is the header if it contains one name from each set in {@code wanted}. */
+    public static CsvTable read(byte[] file, List<Set<String>> wanted) {
+        List<CsvRow> rows = parse(file);
         for (int i = 0; i < Math.min(rows.size(), MAX_ROWS_ABOVE_HEADER); i++) {
-            List<String> names =
-                    rows.get(i).fields().stream().map(CsvTable::name).toList();
+            List<String> names = ColumnNames.of(rows.get(i));
             if (rows.get(i).fields().stream().anyMatch(CsvTable::isAddress)) {
                 break;
             }
@@ -150,11 +105,6 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     /** Whether a field looks like user@domain. */
     public static boolean isAddress(String field) {
         return ANY_ADDRESS.matcher(field).matches();
-    }
-
-    /** Normalizes a column name: "E-Mail" becomes email, and "Contact 2" becomes contact. */
-    private static String name(String field) {
-        return field.toLowerCase(Locale.ROOT).replaceAll("[^\\p{L}]", "");
     }
 
     /**

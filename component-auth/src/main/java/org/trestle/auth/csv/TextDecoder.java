@@ -1,7 +1,9 @@
 package org.trestle.auth.csv;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /** Decodes and trims the text of an imported file. */
 public final class TextDecoder {
@@ -14,11 +16,12 @@ public final class TextDecoder {
 
     private static final char REPLACEMENT = '\uFFFD';
     private static final int SAMPLE_BYTES = 4096;
+    private static final Set<Integer> UTF_32_MARKS = Set.of(0x0000FEFF, 0xFFFE0000);
 
     private TextDecoder() {}
 
     /**
-     * Decodes UTF-8, or UTF-16 if a byte order mark or the zero bytes of ASCII characters indicate it. Windows-1252 and
+     * Decodes UTF-8, or UTF-16 or UTF-32 if a byte order mark or the zero bytes of ASCII characters indicate it. Windows-1252 and
      * similar code pages cannot be told apart, so they are never guessed. Their non-ASCII characters become U+FFFD; see
      * {@link #isFullyDecoded}.
      */
@@ -57,6 +60,9 @@ public final class TextDecoder {
     }
 
     private static Charset encoding(byte[] file) {
+        if (file.length >= 4 && UTF_32_MARKS.contains(ByteBuffer.wrap(file).getInt())) {
+            return Charset.forName("UTF-32");
+        }
         if (file.length >= 2 && file[0] == (byte) 0xFF && file[1] == (byte) 0xFE) {
             return StandardCharsets.UTF_16LE;
         }

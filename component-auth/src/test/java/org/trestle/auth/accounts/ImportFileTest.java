@@ -41,9 +41,10 @@ final class ImportFileTest {
                         List.of(pick(random, "jid", "JID ", "E-Mail"), pick(random, "password", "Kennwort"), "Name");
                 text.append(line(names, order, separator, random)).append(end);
             }
+            String trailing = pick(random, "", separator);
             for (List<String> user : USERS) {
                 text.append(line(List.of(user.get(0), user.get(1), "Müller, " + run), order, separator, random))
-                        .append(pick(random, "", separator))
+                        .append(trailing)
                         .append(end)
                         .append(pick(random, "", end, separator + separator + end));
             }

@@ -291,8 +291,9 @@ final class TableAccountsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "\n\n", "jid,password", "JID , PASSWORD \n"})
-    void aFileWithoutAccountsImportsNone(String file) throws Exception {
-        assertEquals(new ImportReport(0, 0, 0, 0, 0, List.of()), imported(file));
+    void aFileWithoutAccountsIsRefused(String file) throws Exception {
+        String failure = refused(accounts.importAll(file.getBytes(StandardCharsets.UTF_8), false, soFar -> true));
+        assertTrue(failure.matches("nothing was imported: the file (is empty|has a heading but no users).*"), failure);
     }
 
     @Test

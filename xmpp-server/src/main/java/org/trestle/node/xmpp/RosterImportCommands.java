@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.csv.ColumnNames;
 import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
 import org.trestle.auth.csv.TextDecoder;
@@ -66,7 +67,7 @@ public final class RosterImportCommands {
 
     private ImportResult importAll(Request request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
-        CsvTable sheet = CsvTable.read(request.terminal().file(request.argument(0)), List.of(CsvTable.ADDRESS));
+        CsvTable sheet = CsvTable.read(request.terminal().file(request.argument(0)), List.of(ColumnNames.ADDRESS));
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         List<String> errors = new ArrayList<>();
         for (CsvRow row : sheet.rows()) {
@@ -76,7 +77,8 @@ public final class RosterImportCommands {
             }
         }
         if (sheet.rows().isEmpty()) {
-            request.progress("the file contains no users");
+            throw new ConsoleException(
+                    "nothing was imported: the file contains no users; expected lines of the form jid,contact");
         }
         int failed = 0;
         RosterImport rosters = new RosterImport(cluster.tables());
@@ -112,7 +114,7 @@ public final class RosterImportCommands {
                 0,
                 sheet.columnNamed("jid"::equals) >= 0
                         ? sheet.columnNamed("jid"::equals)
-                        : sheet.columnNamed(CsvTable.ADDRESS::contains));
+                        : sheet.columnNamed(ColumnNames.ADDRESS::contains));
         BareJid account = null;
         List<BareJid> contacts = new ArrayList<>();
         for (int column = 0; column < row.fields().size(); column++) {

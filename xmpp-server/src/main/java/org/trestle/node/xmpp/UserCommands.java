@@ -6,7 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Account;
+import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.ImportPreview;
 import org.trestle.auth.accounts.ImportReport;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.cluster.api.Cluster;
@@ -14,11 +16,9 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
 import org.trestle.node.console.ProgressReporter;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -27,21 +27,7 @@ public final class UserCommands {
     private static final Logger log = LoggerFactory.getLogger(UserCommands.class);
     private static final String PASSWORD_FILE = "--password-file";
     private static final String ADMIN = "--admin";
-
-    private static final Fields<ImportReport.LineError> ERROR = Fields.<ImportReport.LineError>of()
-            .with("line", Schema.NUMBER, ImportReport.LineError::line)
-            .with("reason", Schema.TEXT, ImportReport.LineError::reason);
-
-    /** The output of an import. It counts as a failure if any line was skipped. */
-    private static final Fields<ImportReport> IMPORT = Fields.<ImportReport>of()
-            .with("success", Schema.FLAG, UserCommands::isComplete)
-            .with("added", Schema.NUMBER, ImportReport::added)
-            .with("updated", Schema.NUMBER, ImportReport::updated)
-            .with("unchanged", Schema.NUMBER, ImportReport::unchanged)
-            .with("refused", Schema.NUMBER, ImportReport::refused)
-            .with("errors", Schema.list(ERROR), ImportReport::errors)
-            .withText(UserCommands::format)
-            .exit(report -> isComplete(report) ? 0 : 1);
+    private static final String DRY_RUN = "--dry-run";
 
     private final Cluster cluster;
     private final Accounts accounts;
@@ -73,15 +59,15 @@ public final class UserCommands {
                         "xmpp user del", "<jid>", "removes a user and ends the user's sessions", UserCommands::del),
                 CommandDefinition.change(
                         "xmpp user import",
-                        "<csv-file>",
+                        "<csv-file> [--dry-run]",
                         "imports users from CSV lines of the form jid,password; existing users are not changed",
-                        IMPORT,
+                        UserImportResult.FIELDS,
                         (commands, request) -> commands.importAll(request, false)),
                 CommandDefinition.change(
                         "xmpp user import-passwords",
-                        "<csv-file>",
+                        "<csv-file> [--dry-run]",
                         "like import, but also sets the passwords of existing users",
-                        IMPORT,
+                        UserImportResult.FIELDS,
                         (commands, request) -> commands.importAll(request, true)));
     }
 
@@ -123,9 +109,17 @@ public final class UserCommands {
         return Confirmation.of("user " + request.argument(0) + " deleted");
     }
 
-    private ImportReport importAll(Request request, boolean passwords) throws ConsoleException, IOException {
+    private UserImportResult importAll(Request request, boolean passwords) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
         byte[] file = request.terminal().file(request.argument(0));
+        if (request.has(DRY_RUN)) {
+            try {
+                ImportPreview preview = accounts.previewImport(file, passwords);
+                return new UserImportResult(preview.report(), preview);
+            } catch (AccountException unusable) {
+                throw new ConsoleException(unusable.category(), String.valueOf(unusable.getMessage()));
+            }
+        }
         ProgressReporter progress = new ProgressReporter(request, "users");
         ImportReport report = Await.withoutTimeout(accounts.importAll(file, passwords, soFar -> {
             int done = soFar.added() + soFar.updated() + soFar.unchanged();
@@ -137,34 +131,7 @@ public final class UserCommands {
                     report.added(),
                     report.left());
         }
-        if (report.added() + report.updated() + report.unchanged() + report.refused() == 0) {
-            request.progress("the file contains no users");
-        }
         Await.appliedEverywhere(cluster);
-        return report;
-    }
-
-    private static boolean isComplete(ImportReport report) {
-        return report.refused() == 0 && report.left() == 0;
-    }
-
-    private static String format(ImportReport report) {
-        StringBuilder text = new StringBuilder();
-        report.errors().forEach(error -> text.append("FAILURE: ").append(error).append('\n'));
-        if (report.refused() > report.errors().size()) {
-            text.append("FAILURE: … and ")
-                    .append(report.refused() - report.errors().size())
-                    .append(" more lines\n");
-        }
-        return text.append(isComplete(report) ? "SUCCESS: " : "FAILURE: ")
-                .append(report.added())
-                .append(" added, ")
-                .append(report.updated())
-                .append(" with a new password, ")
-                .append(report.unchanged())
-                .append(" unchanged, ")
-                .append(report.refused())
-                .append(" skipped\n")
-                .toString();
+        return new UserImportResult(report, null);
     }
 }

@@ -1,0 +1,180 @@
+package org.trestle.auth.csv;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The position of the addresses and the passwords in a CSV file of accounts. The columns are inferred from the data only
+ * if the file has two columns and no heading. Messages never quote a field, because it may be a password.
+ *
+ * @param heading the row with the column names, or null if the file has none
+ * @param address the column of the addresses, counted from 0
+ * @param password the column of the passwords, counted from 0
+ */
+public record AccountColumns(@Nullable CsvRow heading, int address, int password) {
+    private static final String NAME_THE_COLUMNS = "write their names into the first line, such as jid,password,name";
+
+    /** Names of the address column, from the most to the least specific. */
+    private static final List<Set<String>> ADDRESS_NAMES = List.of(ColumnNames.JID, ColumnNames.USER, ColumnNames.MAIL);
+
+    /**
+     * Finds the columns.
+     *
+     * @param isServed whether a field is an address in one of the server's domains
+     * @throws IllegalArgumentException if the columns cannot be identified with certainty
+     */
+    public static AccountColumns of(List<CsvRow> rows, Predicate<String> isServed) {
+        int index = headingIndex(rows);
+        if (index < 0) {
+            return withoutHeading(rows, isServed);
+        }
+        CsvRow heading = rows.get(index);
+        CsvTable table = new CsvTable(ColumnNames.of(heading), rows.subList(index + 1, rows.size()));
+        for (CsvRow row : table.rows()) {
+            if (namesAnAddressColumn(row) && !ColumnNames.of(row).equals(table.heading())) {
+                throw new IllegalArgumentException("line " + row.line() + " is a second heading that differs from the "
+                        + "one in line " + heading.line() + "; put each table into a file of its own");
+            }
+        }
+        int password = passwordColumn(heading, table);
+        return new AccountColumns(heading, addressColumn(heading, table, password, isServed), password);
+    }
+
+    /** Returns whether a row is the heading or a repetition of it, as in exports that were concatenated. */
+    public boolean isHeading(CsvRow row) {
+        return heading != null && !hasAddress(row) && ColumnNames.of(row).equals(ColumnNames.of(heading));
+    }
+
+    /** Returns the row that names a password column, or -1. Of several such rows above the data, the last one counts. */
+    private static int headingIndex(List<CsvRow> rows) {
+        int found = -1;
+        for (int i = 0; i < Math.min(rows.size(), CsvTable.MAX_ROWS_ABOVE_HEADER); i++) {
+            CsvRow row = rows.get(i);
+            if (hasAddress(row)) {
+                if (found >= 0) {
+                    break;
+                }
+            } else if (row.fields().size() > 1 && isPasswordHeading(row, found < 0 && onlyTitles(rows, i))) {
+                found = i;
+            }
+        }
+        return found;
+    }
+
+    private static boolean onlyTitles(List<CsvRow> rows, int end) {
+        return rows.subList(0, end).stream().noneMatch(AccountColumns::hasAddress);
+    }
+
+    /** Below other data, a row such as "bob,secret" is more likely an account without a domain than a heading. */
+    private static boolean isPasswordHeading(CsvRow row, boolean isFirst) {
+        return ColumnNames.of(row).stream().anyMatch(ColumnNames.PASSWORD::contains)
+                && (isFirst || namesAnAddressColumn(row));
+    }
+
+    private static boolean namesAnAddressColumn(CsvRow row) {
+        return row.fields().size() > 1
+                && !hasAddress(row)
+                && ColumnNames.of(row).stream().anyMatch(ColumnNames.ADDRESS::contains);
+    }
+
+    private static boolean hasAddress(CsvRow row) {
+        return row.fields().stream().anyMatch(field -> field.contains("@"));
+    }
+
+    private static AccountColumns withoutHeading(List<CsvRow> rows, Predicate<String> isServed) {
+        for (CsvRow row : rows) {
+            if (namesAnAddressColumn(row)) {
+                throw noPasswordColumn("the heading in line " + row.line() + " names no password column");
+            }
+        }
+        CsvRow first = rows.get(0);
+        if (!hasAddress(first) && rows.stream().anyMatch(AccountColumns::hasAddress)) {
+            throw first.error() != null
+                    ? new IllegalArgumentException(
+                            "line " + first.line() + ", which may be the heading, cannot be read: " + first.error())
+                    : noPasswordColumn("line " + first.line()
+                            + " contains no address, so it is read as a heading, but it names no password column");
+        }
+        int address = Math.max(0, new CsvTable(List.of(), rows).columnMatchingMost(isServed));
+        long wide = rows.stream().filter(row -> row.fields().size() > 2).count();
+        if (address > 1 || 2 * wide > rows.size()) {
+            throw new IllegalArgumentException("most lines of the file have more than two columns, and nothing says "
+                    + "which one is the password; " + NAME_THE_COLUMNS);
+        }
+        return new AccountColumns(null, address, 1 - address);
+    }
+
+    private static IllegalArgumentException noPasswordColumn(String problem) {
+        return new IllegalArgumentException(
+                problem + "; add a column of passwords if there is none, and give it the heading \"password\"");
+    }
+
+    private static int passwordColumn(CsvRow heading, CsvTable table) {
+        List<Integer> columns = named(table, ColumnNames.PASSWORD);
+        requireSameValues(heading, table, columns, "passwords", "rename or delete one of them");
+        return columns.get(0);
+    }
+
+    /**
+     * Prefers a column by its name, because other columns, such as a manager's address, may also contain addresses of
+     * this server.
+     */
+    private static int addressColumn(CsvRow heading, CsvTable table, int password, Predicate<String> isServed) {
+        String remedy = "give the heading \"jid\" to only the right one";
+        for (Set<String> names : ADDRESS_NAMES) {
+            List<Integer> columns = named(table, names);
+            List<Integer> served = containing(table, columns, isServed);
+            if (!served.isEmpty()) {
+                requireSameValues(heading, table, served, "addresses", remedy);
+                return served.get(0);
+            }
+            if (names.equals(ColumnNames.JID) && !columns.isEmpty()) {
+                return columns.get(0);
+            }
+        }
+        List<Integer> named = named(table, ColumnNames.ADDRESS);
+        if (!named.isEmpty()) {
+            List<Integer> foreign = containing(table, named, CsvTable::isAddress);
+            return (foreign.isEmpty() ? named : foreign).get(0);
+        }
+        List<Integer> others = IntStream.range(0, table.heading().size())
+                .filter(column -> column != password)
+                .boxed()
+                .toList();
+        List<Integer> served = containing(table, others, isServed);
+        requireSameValues(heading, table, served, "addresses", remedy);
+        return (served.isEmpty() ? others : served).get(0);
+    }
+
+    private static List<Integer> named(CsvTable table, Set<String> names) {
+        return IntStream.range(0, table.heading().size())
+                .filter(column -> names.contains(table.heading().get(column)))
+                .boxed()
+                .toList();
+    }
+
+    private static List<Integer> containing(CsvTable table, List<Integer> columns, Predicate<String> field) {
+        List<CsvRow> sample = table.rows().subList(0, Math.min(table.rows().size(), CsvTable.SAMPLE_ROWS));
+        return columns.stream()
+                .filter(column -> sample.stream().anyMatch(row -> field.test(row.field(column))))
+                .toList();
+    }
+
+    /** Several candidate columns are acceptable only if the choice among them makes no difference. */
+    private static void requireSameValues(
+            CsvRow heading, CsvTable table, List<Integer> columns, String content, String remedy) {
+        for (int i = 1; i < columns.size(); i++) {
+            int first = columns.get(0);
+            int other = columns.get(i);
+            if (table.rows().stream()
+                    .anyMatch(row -> hasAddress(row) && !row.field(first).equals(row.field(other)))) {
+                throw new IllegalArgumentException("columns " + (first + 1) + " and " + (other + 1)
+                        + " of the heading in line " + heading.line() + " could both hold the " + content
+                        + ", and their values differ; " + remedy);
+            }
+        }
+    }
+}

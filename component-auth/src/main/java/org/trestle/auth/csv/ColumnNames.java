@@ -1,0 +1,55 @@
+package org.trestle.auth.csv;
+
+import java.text.Normalizer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The column names that exports use for addresses and passwords, in normalized form. */
+public final class ColumnNames {
+    /** Google Workspace and Microsoft Entra ID mark columns as "[Required]" or "[passwordProfile] Required". */
+    private static final Pattern IGNORED =
+            Pattern.compile("\\[(passwordprofile|userprincipalname)]|\\brequired\\b|[^\\p{L}]");
+
+    static final Set<String> JID = names("jid, xmpp, jabber, jabber id, xmpp address, xmpp id, bare jid");
+
+    static final Set<String> USER = names("""
+            user, user name, user id, login, login name, account, account name, user principal name,
+            benutzer, benutzername, konto, utilisateur, nom d'utilisateur, identifiant, compte, usuario, cuenta,
+            المستخدم, اسم المستخدم, الحساب, کاربر, نام کاربری, حساب, 帳號, 使用者, 使用者名稱, 账号, 用户名""");
+
+    static final Set<String> MAIL = names("""
+            address, email, mail, email address, mail address, primary email, adresse, e-mail-adresse, courriel,
+            adresse e-mail, correo, correo electrónico, البريد الإلكتروني, البريد الالكتروني, ایمیل, 電子郵件, 邮箱""");
+
+    /** All names of an address column. */
+    public static final Set<String> ADDRESS =
+            Stream.of(JID, USER, MAIL).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
+
+    /** The names must match completely, because "Password hint" and "Password expires" hold no passwords. */
+    static final Set<String> PASSWORD = names("""
+            password, passwords, pass, passwd, pwd, pw, passphrase, secret, initial password, new password,
+            temporary password, temp password, user password, xmpp password, passwort, kennwort, mot de passe, mdp,
+            contraseña, clave, senha, wachtwoord, hasło, пароль, كلمة المرور, كلمة السر, رمز عبور, گذرواژه, کلمه عبور,
+            密碼, 密码, パスワード, 비밀번호""");
+
+    private ColumnNames() {}
+
+    /** Returns the normalized names of a heading: "E-Mail" becomes email, and "Contact 2" becomes contact. */
+    static List<String> of(CsvRow heading) {
+        return heading.fields().stream().map(ColumnNames::normalized).toList();
+    }
+
+    private static String normalized(String name) {
+        return IGNORED.matcher(Normalizer.normalize(name, Normalizer.Form.NFKD).toLowerCase(Locale.ROOT))
+                .replaceAll("");
+    }
+
+    private static Set<String> names(String list) {
+        return Arrays.stream(list.split(",", -1)).map(ColumnNames::normalized).collect(Collectors.toUnmodifiableSet());
+    }
+}

@@ -1,0 +1,125 @@
+package org.trestle.auth.accounts;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An import never takes a password or an address from the wrong field. In the files below, ~ is a line break. */
+final class ImportAmbiguityTest {
+    private static final ServedDomains DOMAINS = ServedDomains.only(() -> Set.of("x"));
+
+    private static ImportFile read(String text) throws AccountException {
+        return ImportFile.read(text.replace('~', '\n').getBytes(StandardCharsets.UTF_8), DOMAINS);
+    }
+
+    private static List<String> accounts(ImportFile file) {
+        return file.entries().stream()
+                .map(entry -> entry.jid() + " " + entry.password())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Email,Department~bob@x,Sales                          | heading in line 1 names no password column
+            Staff~~Email;Password hint~bob@x;Sales                | heading in line 3 names no password column
+            Email,Password (hashed)~bob@x,Sales                   | names no password column
+            Sähköposti,Osasto~bob@x,Sales                         | line 1 contains no address
+            ,Department~bob@x,Sales                               | line 1 contains no address
+            Email~bob@x                                           | names no password column
+            Exported by,al@x~Email,Department~bob@x,Sales         | heading in line 2 names no password column
+            jid,password~al@x,one~Email,Department~bob@x,Sales    | line 3 is a second heading
+            jid,Password,New password~bob@x,one,Sales             | columns 2 and 3
+            Manager,Employee,Password~al@x,bob@x,Sales            | columns 1 and 2
+            ~ ~,,~                                                | the file is empty
+            Staff~jid,password~                                   | a heading but no users
+            """)
+    void anAmbiguousFileStopsTheImport(String text, String expected) {
+        String message = String.valueOf(
+                assertThrows(AccountException.class, () -> read(text)).getMessage());
+        assertTrue(message.contains(expected), message);
+        assertFalse(message.contains("Sales"), message);
+    }
+
+    @Test
+    void anUnreadableHeadingStopsTheImport() {
+        byte[] file = "Email,Département\nbob@x,Sales".getBytes(Charset.forName("windows-1252"));
+        Exception refused = assertThrows(AccountException.class, () -> ImportFile.read(file, DOMAINS));
+        assertTrue(String.valueOf(refused.getMessage()).contains("not UTF-8"), refused.getMessage());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Manager,Email,Password~al@x,bob@x,one",
+                "Email,JID,Password~al@x,bob@x,one",
+                "Username,Email,Password~bob,bob@x,one",
+                "Person,Password~bob@x,one",
+                "Password hint,Email,Initial password~Sales,bob@x,one",
+                "First Name [Required],Email Address [Required],Password [Required]~Bob,bob@x,one",
+                "version:v1.0~User name [userPrincipalName] Required,Initial password [passwordProfile] Required~bob@x,one",
+                "Exported by,al@x~~jid,password~bob@x,one",
+                "Account,Login details~jid,password~bob@x,one~jid,password",
+                "帳號,密碼~bob@x,one",
+                "usuario,contrasen\u0303a~bob@x,one",
+                "jid,password,password~bob@x,one,one",
+                "jid,password,name~bob@x,one",
+                "jid,name,password~bob@x,Bob,one,",
+                "jid,password,notes~bob@x,one,\"ask~al@x\""
+            })
+    void findsTheColumnsByName(String text) throws Exception {
+        ImportFile file = read(text);
+        assertEquals(List.of(), file.errors());
+        assertEquals(List.of("bob@x one"), accounts(file));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            jid,name,password,phone~al@x,Al,one,~bob@x,Berg, Bob,two, | found 5 fields, but the heading has 4
+            jid,name,password,unit~al@x,Al,one,IT~bob@x,two,Sales     | found 3 fields, but the heading has 4
+            jid,password,name~al@x,one,Al~bob@x,two,"Bob~cy@x,six,Cy" | close its quote
+            bob@x,two~jid,password~al@x,one                           | above the heading in line 2
+            al@x,one~bob@x,al@x                                       | both fields are addresses
+            al@x,one~#bob@x,two                                       | CSV has no comments
+            al@x,one~bob,secret                                       | field 1 is no user@domain
+            al@x,one~bob@x,#NAME?                                     | error value
+            al@x;one~bob@x;1,23457E+11                                | rounded
+            al@x,one~bob@x,="007"                                     | formula
+            al@x,one~bob@x,****                                       | masked
+            al@x,one~bob@x,NULL                                       | placeholder
+            al@x,one~bob@x,“two”                                      | typographic
+            al@x,one~bob@x,$2y$10$abcdefghijklmnopqrstuv              | hash
+            al@x,one~bob@x,{SSHA}abcdefghijklmnopqrstuv               | hash
+            al@x,one~bob@x,GrÃ¼ÃŸe                                    | Windows-1252
+            """)
+    void aDamagedRowIsSkippedWithItsCause(String text, String expected) throws Exception {
+        ImportFile file = read(text);
+        assertEquals(List.of("al@x one"), accounts(file));
+        assertEquals(1, file.refused());
+        assertTrue(
+                file.errors().get(0).reason().contains(expected), file.errors().toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"007", "#1-fan", "=a+b", "$1$2$3", "1E5", "p@ss", "SÃO", "*star*", "password"})
+    void unusualPasswordsAreKept(String password) throws Exception {
+        assertEquals(List.of("bob@x " + password), accounts(read("bob@x," + password)));
+    }
+
+    @Test
+    void readsUtf32() throws Exception {
+        for (String encoding : List.of("UTF-32LE", "UTF-32BE")) {
+            byte[] file = "\uFEFFbob@x,one".getBytes(Charset.forName(encoding));
+            assertEquals(List.of("bob@x one"), accounts(ImportFile.read(file, DOMAINS)));
+        }
+    }
+}
