@@ -155,6 +155,43 @@ final class RoomClausesTest extends RoomFixture {
     }
 
     @Test
+    void occupantsMayInviteExactlyIfTheOptionIsOn() throws Exception {
+        String invitation = "<x xmlns='" + MUC + "#user'><invite to='" + dave.jid + "'/></x>";
+        assertDone(set(alice, admin("<item affiliation='member' jid='bob@trestle.test'/>")));
+        assertDone(setting("membersonly", "1"));
+        assertRefused(Condition.FORBIDDEN, reads(sends(bob, Message.Type.NORMAL, ROOM, invitation), "<error"));
+
+        assertDone(setting("allowinvites", "1"));
+        sends(bob, Message.Type.NORMAL, ROOM, invitation);
+        reads(dave, "<invite from='" + ROOM + "/bob'");
+        assertEquals("member", item(reads(enter(dave, "dave"), "code='110'"), "affiliation"));
+
+        assertDone(setting("membersonly", "0"));
+        assertDone(setting("allowinvites", "0"));
+        assertRefused(Condition.FORBIDDEN, reads(sends(bob, Message.Type.NORMAL, ROOM, invitation), "<error"));
+    }
+
+    @Test
+    void aSecondDeviceCanChangeToTheNicknameOfTheFirst() throws Exception {
+        Peer phone = cluster.node(0).client("bob", "phone");
+        enters(phone, "bob-phone");
+        phone.send(Presence.of(Presence.Type.AVAILABLE, null, in("carol")));
+        assertRefused(Condition.CONFLICT, phone.expect());
+
+        phone.send(Presence.of(Presence.Type.AVAILABLE, null, in("bob")));
+        assertEquals(List.of("303", "110"), codes(phone.expectPresence(Presence.Type.UNAVAILABLE, in("bob-phone"))));
+        assertEquals(List.of("110"), codes(phone.expectPresence(Presence.Type.AVAILABLE, in("bob"))));
+        assertEquals("bob", item(reads(carol, "code='303'"), "nick"));
+        says(phone, "from the phone");
+        assertEquals(in("bob"), reads(bob, "from the phone").from());
+
+        bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, in("bob")));
+        upTo(bob, each -> each instanceof Presence left && left.type() == Presence.Type.UNAVAILABLE);
+        says(phone, "still here");
+        assertEquals(in("bob"), reads(carol, "still here").from());
+    }
+
+    @Test
     void neitherTheFormNorInvitationsPassTheLimitOfAffiliations() throws Exception {
         Element.Builder admins = Element.of("field", "jabber:x:data").attribute("var", "muc#roomconfig_roomadmins");
         StringBuilder invites = new StringBuilder();

@@ -152,16 +152,20 @@ final class RoomConfigForm {
                 !List.of("anyone", "moderators").contains(whois),
                 Condition.NOT_ACCEPTABLE,
                 "muc#roomconfig_whois must be anyone or moderators");
+        boolean membersOnly = flag(form, "membersonly", previous.membersOnly());
+        // An invitation to a members-only room grants membership, so only administrators may invite there unless the
+        // form says otherwise (XEP-0045 7.8.2).
+        boolean becomesMembersOnly = membersOnly && !previous.membersOnly();
         RoomConfig config = new RoomConfig(
                 text(form, "roomname", previous.name()),
                 text(form, "roomdesc", previous.description()),
                 text(form, "lang", previous.language()),
                 flag(form, "persistentroom", previous.persistent()),
                 flag(form, "publicroom", previous.listed()),
-                flag(form, "membersonly", previous.membersOnly()),
+                membersOnly,
                 flag(form, "moderatedroom", previous.moderated()),
                 whois.equals("anyone"),
-                flag(form, "allowinvites", previous.allowInvites()),
+                flag(form, "allowinvites", previous.allowInvites() && !becomesMembersOnly),
                 flag(form, "changesubject", previous.allowSubjectChange()),
                 password,
                 number(form, "maxusers", previous.maxOccupants(), Integer.MAX_VALUE),

@@ -159,8 +159,10 @@ final class RoomMessageHandler {
         boolean isAdmin = room.affiliation(from).atLeast(Affiliation.ADMIN);
         Occupant sender =
                 isAdmin ? live.occupantOf(session) : sender(live, session); // An administrator need not be in the room.
+        // In a meeting, members-only means that the lobby is on, and an invitation would let the invitee bypass it.
+        boolean hasLobby = room.config().membersOnly() && store.rules(live).areMeetings();
         RoomException.when(
-                !isAdmin && (!room.config().allowInvites() || room.config().membersOnly()),
+                !isAdmin && (!room.config().allowInvites() || hasLobby),
                 Condition.FORBIDDEN,
                 "only administrators and owners may invite users to this room");
         Set<String> members = new LinkedHashSet<>();

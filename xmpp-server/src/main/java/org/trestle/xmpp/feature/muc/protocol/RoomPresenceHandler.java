@@ -228,13 +228,16 @@ public final class RoomPresenceHandler {
         checkNickname(live, present.nick(), known.jid());
         RoomException.when(
                 store.rules(live).areMeetings(), Condition.NOT_ALLOWED, "nicknames cannot be changed in a meeting");
+        Occupant holder = live.byNickname(present.nick());
         RoomException.when(
-                live.byNickname(present.nick()) != null,
+                holder != null && !holder.jid().bare().equals(known.jid().bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, known);
-        store.put(change, live, present, Change.ABSENT);
+        // Sessions of one account share a nickname and its role, as they do when they join with it (XEP-0045 7.6).
+        store.put(
+                change, live, holder == null ? present : present.primary(false).with(holder.role()), Change.ABSENT);
         List<RoomEvent> events = new ArrayList<>(departureEvents(
                 known, nicknameRetained, room.affiliation(known.jid()), List.of(303), present.nick(), new byte[0]));
         events.add(new PresenceChanged(present.nick(), List.of(), Reason.NONE));
