@@ -160,7 +160,7 @@ record JitsiReport(
             text.append("users need a token issued by ")
                     .append(tokens.issuer())
                     .append(", signed with ")
-                    .append(TokenCommands.describeKey(tokens))
+                    .append(tokens.describeKey())
                     .append(tokens.guests() ? ", or join as guests\n" : "\n");
         }
         focus.forEach(node -> text.append("focus: on ").append(node).append('\n'));

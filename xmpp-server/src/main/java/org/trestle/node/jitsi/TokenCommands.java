@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.csv.TextDecoder;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
@@ -17,7 +19,8 @@ import org.trestle.node.console.SecretFileParser;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
-import org.trestle.xmpp.feature.jitsi.token.PublicKeyCache;
+import org.trestle.xmpp.feature.jitsi.token.KeyFormatException;
+import org.trestle.xmpp.feature.jitsi.token.SigningKeys;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings.KeyType;
 
@@ -28,6 +31,8 @@ import org.trestle.xmpp.feature.jitsi.token.TokenSettings.KeyType;
 final class TokenCommands {
     private static final String GUESTS = "--guests";
     private static final String TENANTS = "--tenants";
+    private static final int MAX_STORED_KEY_BYTES = 40 << 10;
+    private static final Pattern URL_START = Pattern.compile("(?i)(https?|ftp|file)://");
 
     private final Cluster cluster;
 
@@ -44,8 +49,8 @@ final class TokenCommands {
                 CommandDefinition.change(
                         "xmpp jitsi tokens enable",
                         "<domain> <issuer> [<key-file>] [--guests] [--tenants]",
-                        "requires a token (JWT) to log in; key-file: a public key, a shared secret, or the "
-                                + "URL of a key server",
+                        "requires a token (JWT) to log in; key-file: a shared secret, public keys (PEM, DER, JWK), or the "
+                                + "URL of a JWK set or key server",
                         TokenCommands::enable),
                 CommandDefinition.change(
                         "xmpp jitsi tokens disable",
@@ -61,51 +66,66 @@ final class TokenCommands {
                     ErrorCategory.MISSING,
                     "Jitsi Meet is not set up for " + domain + "; run \"xmpp jitsi enable " + domain + "\" first");
         }
-        TokenSettings terms = terms(request);
+        TokenSettings terms = settings(request);
         Await.appliedEverywhere(
                 cluster,
                 cluster.tables()
                         .commit(TokenSettings.put(Change.of(), domain, terms).build()));
         return Confirmation.of("users of " + domain + " need a token issued by " + terms.issuer() + ", signed with "
-                + describeKey(terms) + (terms.guests() ? "; users without a token join as guests" : "")
+                + terms.describeKey() + (terms.guests() ? "; users without a token join as guests" : "")
                 + (terms.tenants() ? "; a token is valid for the meetings of the tenant in its \"sub\" claim" : ""));
     }
 
-    static String describeKey(TokenSettings terms) {
-        return switch (terms.proof()) {
-            case SECRET -> "the secret (HS256)";
-            case KEY -> "the key (RS256)";
-            case KEY_SERVER -> "a key from " + terms.key() + " (RS256)";
-        };
-    }
-
-    /**
-     * Builds the token requirements. The kind of key is detected from its form: a URL, a PEM key, or otherwise a shared
-     * secret.
-     */
-    private static TokenSettings terms(Request request) throws ConsoleException, IOException {
+    /** Builds the token settings. The kind of key is detected from its form: a URL, public keys, or a shared secret. */
+    private TokenSettings settings(Request request) throws ConsoleException, IOException {
         String issuer = request.argument(1);
         boolean guests = request.has(GUESTS);
         boolean tenants = request.has(TENANTS);
         String named = request.argumentOrNull(2);
-        if (named == null) {
-            return new TokenSettings(issuer, KeyType.SECRET, promptForSecret(request), guests, tenants);
-        }
-        byte[] file = isUrl(named)
-                ? named.getBytes(StandardCharsets.UTF_8)
+        String typed = named == null ? promptForSecret(request) : named;
+        byte[] file = named == null || isUrl(named)
+                ? typed.getBytes(StandardCharsets.UTF_8)
                 : request.terminal().file(named);
-        String text = new String(file, StandardCharsets.UTF_8).strip();
+        String text = TextDecoder.trim(TextDecoder.decode(file));
         if (isUrl(text)) {
-            return new TokenSettings(issuer, KeyType.KEY_SERVER, address(text), guests, tenants);
+            return new TokenSettings(issuer, KeyType.KEY_SERVER, storable(address(text)), guests, tenants);
         }
-        return text.contains("-----BEGIN")
-                ? new TokenSettings(issuer, KeyType.KEY, key(text, named), guests, tenants)
-                : new TokenSettings(
-                        issuer, KeyType.SECRET, SecretFileParser.of(file, "token secret", named), guests, tenants);
+        try {
+            SigningKeys keys = SigningKeys.parse(file);
+            if (keys != null) {
+                return new TokenSettings(issuer, KeyType.KEY, storable(encode(keys)), guests, tenants);
+            }
+            String secret = named == null ? typed : SecretFileParser.of(file, "token secret", named);
+            return new TokenSettings(issuer, KeyType.SECRET, storable(secret), guests, tenants);
+        } catch (KeyFormatException unusable) {
+            throw new ConsoleException(
+                    (named == null || named.equals("-") ? "the input" : named) + " contains " + unusable.getMessage()
+                            + ". Nothing was changed",
+                    unusable);
+        }
+    }
+
+    /** Nodes of earlier releases would refuse every token if the stored key were anything but one RSA key in PEM. */
+    private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
+        String encoded = keys.encode();
+        if (cluster.level() < Cluster.RESOURCE_LIMITS
+                && (encoded.startsWith("{") || !keys.algorithms().contains("RS256"))) {
+            throw new ConsoleException(
+                    "some nodes run an earlier release, which supports only one RSA key in PEM format; upgrade them first");
+        }
+        return encoded;
+    }
+
+    private static String storable(String key) throws ConsoleException {
+        if (key.getBytes(StandardCharsets.UTF_8).length > MAX_STORED_KEY_BYTES) {
+            throw new ConsoleException("the keys take more than " + (MAX_STORED_KEY_BYTES >> 10)
+                    + " KiB; remove those that are not in use, or give the URL of the JWK set");
+        }
+        return key;
     }
 
     private static boolean isUrl(String text) {
-        return text.startsWith("https://") || text.startsWith("http://");
+        return URL_START.matcher(text).lookingAt();
     }
 
     private static String promptForSecret(Request request) throws ConsoleException, IOException {
@@ -121,18 +141,6 @@ final class TokenCommands {
         return secret;
     }
 
-    private static String key(String pem, String file) throws ConsoleException {
-        if (pem.contains("PRIVATE KEY")) {
-            throw new ConsoleException(
-                    file + " contains a private key, which only the token issuer should have; give the public "
-                            + "key (openssl pkey -in " + file + " -pubout). Nothing was changed");
-        }
-        if (PublicKeyCache.read(pem) == null) {
-            throw new ConsoleException(file + " contains no readable public key or certificate (PEM)");
-        }
-        return pem;
-    }
-
     /**
      * Validates a key server URL. Plain HTTP is allowed only on loopback, because an attacker who can alter keys in
      * transit could log in.
@@ -141,8 +149,8 @@ final class TokenCommands {
         URI address = parsed(text);
         boolean safe = address != null
                 && address.getHost() != null
-                && ("https".equals(address.getScheme())
-                        || ("http".equals(address.getScheme())
+                && ("https".equalsIgnoreCase(address.getScheme())
+                        || ("http".equalsIgnoreCase(address.getScheme())
                                 && List.of("localhost", "127.0.0.1", "[::1]").contains(address.getHost())));
         if (!safe) {
             throw new ConsoleException("\"" + text + "\" is not an HTTPS URL such as https://keys.example.com/server");

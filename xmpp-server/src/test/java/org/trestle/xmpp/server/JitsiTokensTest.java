@@ -103,6 +103,25 @@ final class JitsiTokensTest extends WebServers {
         }
     }
 
+    /** Jitsi Meet percent-encodes the name of a meeting in the room's JID. */
+    @Test
+    void aTokenNamesAMeetingWithOrWithoutPercentEncoding() throws Exception {
+        for (String name : new String[] {"Büro 1", "Bu\u0308ro 1", "B%C3%9Cro%201", "Buro 1", "%2A"}) {
+            try (WebWire ann = opened("room=b%c3%bcro%201&token=" + Tokens.of(Tokens.claims(name, 300), SECRET))) {
+                ann.send(ANONYMOUS).until("<success.*");
+                String occupant =
+                        "b%c3%bcro%201@conference.meet.test/" + bind(ann).substring(0, 8);
+                String answer = ann.send("<presence xmlns='jabber:client' to='" + occupant
+                                + "'><x xmlns='http://jabber.org/protocol/muc'/></presence>")
+                        .until("<presence [^>]*type='error'.*")
+                        .group();
+                // No focus is connected, so a valid token fails only at the creation of the room.
+                boolean other = name.equals("Buro 1") || name.equals("%2A");
+                assertTrue(answer.contains(other ? "another meeting" : "Room creation is restricted"), name + answer);
+            }
+        }
+    }
+
     @Test
     void tokenDeterminesIdentityAndMeeting() throws Exception {
         String x = "<x xmlns='http://jabber.org/protocol/muc'/>";

@@ -1,139 +1,139 @@
 package org.trestle.xmpp.feature.jitsi.token;
 
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.StringReader;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.security.PublicKey;
 import java.time.Duration;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
-import org.bouncycastle.cert.X509CertificateHolder;
-import org.bouncycastle.openssl.PEMParser;
-import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the public keys that verify tokens: either a key that the operator has configured, or keys from a key
- * server, where each file is named after the SHA-256 of the key ID. Unauthenticated clients choose the IDs, so
- * concurrent lookups are limited and failed lookups are cached.
+ * Caches key files by URL, and lets all logins that need the same file wait for one download. Unauthenticated clients
+ * choose the key IDs and thereby the URLs, so failed lookups have a table of their own and cannot evict keys, and the
+ * limit on downloads does not apply to a file that is known to exist. Thread-safe.
  */
-public final class PublicKeyCache {
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration KEY_TTL = Duration.ofHours(1);
-    private static final Duration MISSING_KEY_TTL = Duration.ofMinutes(1);
-    private static final int MAX_CACHED_KEYS = 128;
-    private static final int MAX_CONCURRENT_LOOKUPS = 16;
-    private static final int MAX_KEY_BYTES = 64 << 10;
+final class PublicKeyCache {
+    static final Duration KEY_TTL = Duration.ofHours(1);
 
-    private record CacheEntry(@Nullable PublicKey key, long until) {}
+    /** How long after its download a key remains in use while the key server fails. */
+    static final Duration STALE_KEY_TTL = Duration.ofHours(24);
 
-    /**
-     * Created on the first lookup, because few nodes use a key server and the client costs a thread and a trust store.
-     */
-    private static final class Http {
-        static final HttpClient CLIENT =
-                HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
+    /** The minimum time between two downloads of one file. */
+    static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+
+    static final int MAX_FILES = 1024;
+    static final int MAX_DOWNLOADS_PER_HOST = 64;
+    static final int MAX_WAITING_LOGINS = 10_000;
+    private static final int MAX_DOWNLOADS = 256;
+
+    private static final KeyLookup BUSY =
+            new KeyLookup.Failed("too many logins are waiting for the key server; try again");
+
+    private record Entry(KeyLookup result, long atNanos) {}
+
+    private static final class Download {
+        final CompletableFuture<KeyLookup> result = new CompletableFuture<>();
+        int waiting;
     }
 
+    private final Function<URI, CompletionStage<KeyLookup>> downloader;
     private final LongSupplier nanos;
-    private final AtomicInteger inFlight = new AtomicInteger();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Map<URI, CacheEntry> cache = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
+    private final Map<URI, Entry> found = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<URI, Entry> failures = new LinkedHashMap<>();
+    private final Map<URI, Download> downloads = new HashMap<>();
+    private int waiting;
 
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<URI, CacheEntry> eldest) {
-            return size() > MAX_CACHED_KEYS;
-        }
-    };
-
-    public PublicKeyCache(LongSupplier nanos) {
+    PublicKeyCache(Function<URI, CompletionStage<KeyLookup>> downloader, LongSupplier nanos) {
+        this.downloader = downloader;
         this.nanos = nanos;
     }
 
-    /** Parses a public key or a certificate. Returns null if the text is neither. */
-    public static @Nullable PublicKey read(String pem) {
-        try (PEMParser parser = new PEMParser(new StringReader(pem))) {
-            Object found = parser.readObject();
-            SubjectPublicKeyInfo key = found instanceof X509CertificateHolder certificate
-                    ? certificate.getSubjectPublicKeyInfo()
-                    : found instanceof SubjectPublicKeyInfo info ? info : null;
-            return key == null ? null : new JcaPEMKeyConverter().getPublicKey(key);
-        } catch (IOException | RuntimeException unreadable) {
-            return null;
-        }
-    }
-
-    /** Returns the URL of the key with this ID on a key server. */
-    static URI address(String server, String id) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(id.getBytes(StandardCharsets.UTF_8));
-            return URI.create(
-                    server + (server.endsWith("/") ? "" : "/") + HexFormat.of().formatHex(hash) + ".pem");
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
-        }
-    }
-
-    /** Completes with null if the key is unavailable. The stage never fails. */
-    CompletionStage<@Nullable PublicKey> of(String server, String id) {
-        URI address = address(server, id);
+    /** Returns whether the last answer for this URL contained keys. */
+    boolean contains(URI address) {
         lock.lock();
         try {
-            CacheEntry before = cache.get(address);
-            if (before != null && before.until - nanos.getAsLong() > 0) {
-                return CompletableFuture.completedFuture(before.key);
+            return found.containsKey(address);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Returns the keys at a URL. The stage never fails.
+     *
+     * @param maxAge the age from which cached keys are downloaded again
+     * @param configured whether the operator has chosen the URL, which exempts it from the limit on downloads
+     */
+    CompletionStage<KeyLookup> get(URI address, Duration maxAge, boolean configured) {
+        Download download;
+        boolean first;
+        lock.lock();
+        try {
+            Entry known = found.get(address);
+            Entry failure = failures.get(address);
+            if (known != null && isYounger(known, maxAge)) {
+                return CompletableFuture.completedFuture(known.result());
             }
+            if (failure != null && isYounger(failure, RETRY_INTERVAL)) {
+                return CompletableFuture.completedFuture(staleOr(known, failure.result()));
+            }
+            first = !downloads.containsKey(address);
+            if (waiting >= MAX_WAITING_LOGINS || (first && known == null && !configured && isBusy(address))) {
+                return CompletableFuture.completedFuture(staleOr(known, BUSY));
+            }
+            download = downloads.computeIfAbsent(address, none -> new Download());
+            download.waiting++;
+            waiting++;
         } finally {
             lock.unlock();
         }
-        if (inFlight.incrementAndGet() > MAX_CONCURRENT_LOOKUPS) {
-            inFlight.decrementAndGet();
-            return CompletableFuture.completedFuture(null);
+        if (first) {
+            CompletableFuture.completedFuture(address)
+                    .thenCompose(downloader)
+                    .exceptionally(invalid -> new KeyLookup.Failed("the key server's URL cannot be used"))
+                    .thenAccept(result -> download.result.complete(finish(address, download, result)));
         }
-        return fetch(address).handle((key, failed) -> {
-            inFlight.decrementAndGet();
-            remember(address, key);
-            return key;
-        });
+        return download.result;
     }
 
-    private void remember(URI address, @Nullable PublicKey key) {
+    private boolean isBusy(URI address) {
+        long sameHost = downloads.keySet().stream()
+                .filter(other -> String.valueOf(other.getAuthority()).equals(address.getAuthority()))
+                .count();
+        return sameHost >= MAX_DOWNLOADS_PER_HOST || downloads.size() >= MAX_DOWNLOADS;
+    }
+
+    private KeyLookup finish(URI address, Download download, KeyLookup result) {
         lock.lock();
         try {
-            cache.put(
-                    address,
-                    new CacheEntry(key, nanos.getAsLong() + (key == null ? MISSING_KEY_TTL : KEY_TTL).toNanos()));
+            downloads.remove(address);
+            waiting -= download.waiting;
+            failures.remove(address);
+            if (result instanceof KeyLookup.Absent) {
+                found.remove(address); // The issuer has withdrawn the key.
+            }
+            Map<URI, Entry> table = result instanceof KeyLookup.Found ? found : failures;
+            table.put(address, new Entry(result, nanos.getAsLong()));
+            if (table.size() > MAX_FILES) {
+                table.remove(table.keySet().iterator().next());
+            }
+            return staleOr(found.get(address), result);
         } finally {
             lock.unlock();
         }
     }
 
-    private CompletionStage<@Nullable PublicKey> fetch(URI address) {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        HttpRequest request = HttpRequest.newBuilder(address).timeout(TIMEOUT).build();
-        return Http.CLIENT
-                .sendAsync(
-                        request,
-                        HttpResponse.BodyHandlers.ofByteArrayConsumer(part -> part.ifPresent(bytes -> {
-                            if (body.size() + bytes.length <= MAX_KEY_BYTES) {
-                                body.writeBytes(bytes);
-                            }
-                        })))
-                .thenApply(answer -> answer.statusCode() == 200 ? read(body.toString(StandardCharsets.UTF_8)) : null);
+    private KeyLookup staleOr(@Nullable Entry known, KeyLookup result) {
+        return known != null && isYounger(known, STALE_KEY_TTL) ? known.result() : result;
+    }
+
+    private boolean isYounger(Entry entry, Duration age) {
+        return nanos.getAsLong() - entry.atNanos() < age.toNanos();
     }
 }

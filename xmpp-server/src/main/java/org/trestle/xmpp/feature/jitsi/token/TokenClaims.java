@@ -1,5 +1,8 @@
 package org.trestle.xmpp.feature.jitsi.token;
 
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
 import java.util.Locale;
 import java.util.Map;
 import org.jose4j.jwt.JwtClaims;
@@ -33,8 +36,8 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
             JwtClaims claims = READER.processToClaims(token);
             Object context = claims.getClaimValue("context");
             return new TokenClaims(
-                    String.valueOf(claims.getClaimValue(ROOM)).toLowerCase(Locale.ROOT),
-                    String.valueOf(claims.getClaimValue("sub")).toLowerCase(Locale.ROOT),
+                    String.valueOf(claims.getClaimValue(ROOM)),
+                    String.valueOf(claims.getClaimValue("sub")),
                     context instanceof Map<?, ?> map ? map : Map.of());
         } catch (InvalidJwtException unreadable) {
             return null;
@@ -42,7 +45,7 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
     }
 
     boolean allowsRoom(String name) {
-        return room.equals(ANY) || room.equals(name);
+        return room.equals(ANY) || canonical(room).equals(canonical(name));
     }
 
     /**
@@ -50,7 +53,23 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
      * tenant.
      */
     boolean allowsTenant(String name) {
-        return tenant.equals(ANY) || tenant.equals(name);
+        return tenant.equals(ANY) || canonical(tenant).equals(canonical(name));
+    }
+
+    /**
+     * Returns a name as Jitsi Meet compares it: percent-decoded, in NFKC and in lower case. The web client encodes the
+     * name in the room's JID, while token issuers write it either way.
+     */
+    private static String canonical(String name) {
+        String decoded;
+        try {
+            decoded = URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException notEncoded) {
+            decoded = name;
+        }
+        // Invalid UTF-8 stays encoded, because different sequences would all decode to the replacement character.
+        return Normalizer.normalize(decoded.contains("\uFFFD") ? name : decoded, Normalizer.Form.NFKC)
+                .toLowerCase(Locale.ROOT);
     }
 
     private Map<?, ?> user() {

@@ -29,7 +29,7 @@ public final class TokenMechanisms implements SaslMechanisms {
     public TokenMechanisms(Tables tables, SaslMechanisms others, InstantSource clock, LongSupplier nanos) {
         this.tables = tables;
         this.others = others;
-        this.check = new TokenVerifier(new PublicKeyCache(nanos), clock);
+        this.check = new TokenVerifier(new KeyServerClient(new PublicKeyCache(KeyDownloader::download, nanos)), clock);
     }
 
     @Override

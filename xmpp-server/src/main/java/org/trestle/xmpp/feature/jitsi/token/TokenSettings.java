@@ -1,5 +1,6 @@
 package org.trestle.xmpp.feature.jitsi.token;
 
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
@@ -20,11 +21,11 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
 
     /** How the signature of a token is verified. */
     public enum KeyType {
-        /** A secret that the issuer shares with this server (HS256). */
+        /** A secret that the issuer shares with this server. */
         SECRET,
-        /** A public key in PEM format (RS256). */
+        /** One public key in PEM format, or a JWK set. */
         KEY,
-        /** The base URL of a server that has a public key for each key ID (RS256). */
+        /** The URL of a JWK set, or of a directory that has a public key for each key ID. */
         KEY_SERVER
     }
 
@@ -41,6 +42,36 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
                                 in.readUTF(),
                                 in.readBoolean(),
                                 in.available() > 0 && in.readBoolean())); // Rows of earlier releases lack this field.
+    }
+
+    /**
+     * Returns the stored public keys, or null if the key is a shared secret or a URL. A stored secret is parsed too,
+     * because earlier releases stored a public key without PEM markers as a secret, which anybody could sign with.
+     */
+    public @Nullable SigningKeys publicKeys() throws KeyFormatException {
+        SigningKeys keys = proof == KeyType.KEY_SERVER ? null : SigningKeys.parse(key.getBytes(StandardCharsets.UTF_8));
+        if (keys == null && proof == KeyType.KEY) {
+            throw KeyFormatException.damaged();
+        }
+        return keys;
+    }
+
+    /** Describes the key and its algorithms for an operator, without revealing a secret. */
+    public String describeKey() {
+        if (proof == KeyType.KEY_SERVER) {
+            return "a key from " + key + ", which is fetched at the first login";
+        }
+        try {
+            SigningKeys keys = publicKeys();
+            if (keys == null) {
+                return "the secret (" + String.join(", ", SigningKey.HMAC) + ")";
+            }
+            return (keys.keys().size() == 1
+                            ? "the key ("
+                            : "one of " + keys.keys().size() + " keys (") + String.join(", ", keys.algorithms()) + ")";
+        } catch (KeyFormatException unusable) {
+            return "a key that must be set again, because it contains " + unusable.getMessage();
+        }
     }
 
     /** Adds the write of a domain's settings to a change. A null value disables tokens. */

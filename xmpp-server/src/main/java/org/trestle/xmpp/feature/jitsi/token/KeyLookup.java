@@ -1,0 +1,12 @@
+package org.trestle.xmpp.feature.jitsi.token;
+
+/** The result of looking for the keys at one URL. Reasons are shown to unauthenticated clients, so they omit the URL. */
+sealed interface KeyLookup {
+    record Found(SigningKeys keys) implements KeyLookup {}
+
+    /** The server has answered that there is nothing at the URL. */
+    record Absent(int status) implements KeyLookup {}
+
+    /** The server did not answer, or its answer is unusable. The key may still exist. */
+    record Failed(String reason) implements KeyLookup {}
+}

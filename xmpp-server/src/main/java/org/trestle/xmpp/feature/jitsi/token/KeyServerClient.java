@@ -1,0 +1,70 @@
+package org.trestle.xmpp.feature.jitsi.token;
+
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a token's key at the configured URL. The URL is either a JWK set, or a directory in which each key is named after
+ * the SHA-256 of its ID, as Jitsi's key servers do. Only the server's answers can tell the two apart, so the form of the
+ * URL merely decides which is tried first.
+ */
+final class KeyServerClient {
+    private static final Pattern USUAL_KEY_SET = Pattern.compile("(?i).*(\\.(json|pem|crt)|/(certs|jwks?)/?|\\?.*)");
+
+    private final PublicKeyCache cache;
+
+    KeyServerClient(PublicKeyCache cache) {
+        this.cache = cache;
+    }
+
+    /** The stage never fails. */
+    CompletionStage<KeyLookup> find(String server, @Nullable String id) {
+        URI keySet = URI.create(server);
+        if (id == null || cache.contains(keySet)) {
+            return inKeySet(keySet, id);
+        }
+        return USUAL_KEY_SET.matcher(server).matches()
+                ? either(inKeySet(keySet, id), () -> inDirectory(server, id))
+                : either(inDirectory(server, id), () -> inKeySet(keySet, id));
+    }
+
+    /** Reports the failure of the first lookup if both fail. */
+    private static CompletionStage<KeyLookup> either(
+            CompletionStage<KeyLookup> first, Supplier<CompletionStage<KeyLookup>> second) {
+        return first.thenCompose(result -> result instanceof KeyLookup.Found
+                ? CompletableFuture.completedFuture(result)
+                : second.get().thenApply(other -> other instanceof KeyLookup.Found ? other : result));
+    }
+
+    /** An unknown key ID causes an early download, because the issuer may have rotated its keys. */
+    private CompletionStage<KeyLookup> inKeySet(URI address, @Nullable String id) {
+        return cache.get(address, PublicKeyCache.KEY_TTL, true)
+                .thenCompose(result -> result instanceof KeyLookup.Found found
+                                && found.keys().withId(id).isEmpty()
+                        ? cache.get(address, PublicKeyCache.RETRY_INTERVAL, true)
+                        : CompletableFuture.completedFuture(result));
+    }
+
+    private CompletionStage<KeyLookup> inDirectory(String server, String id) {
+        return cache.get(address(server, id), PublicKeyCache.KEY_TTL, false);
+    }
+
+    /** Returns the URL of the key with this ID in a directory. */
+    static URI address(String server, String id) {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(id.getBytes(StandardCharsets.UTF_8));
+            return URI.create(
+                    server + (server.endsWith("/") ? "" : "/") + HexFormat.of().formatHex(hash) + ".pem");
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
+        }
+    }
+}
