@@ -1,17 +1,22 @@
 package org.trestle.net;
 
-import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.AddressKey;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.PendingConnections;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.PeerLogLimiter;
 
 /** Limits the connections of one listener: all of them, and the unauthenticated ones of each address. Thread-safe. */
 public final class Admission {
+    private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+
     /** What is counted for arriving connections. */
     public enum Event {
         /** A connection was accepted. */
@@ -27,7 +32,9 @@ public final class Admission {
     private final int maxConnections;
     private final EventCounters<Event> counters;
     private final PendingConnections.Listener pending;
-    private final Predicate<InetSocketAddress> reserved;
+    private final Predicate<ConnectionPeer> reserved;
+    private final int maxUnauthenticated;
+    private final PeerLogLimiter warnings = new PeerLogLimiter();
     private final AtomicInteger connections = new AtomicInteger();
     private final CompletableFuture<Void> empty = new CompletableFuture<>();
     private volatile boolean closed;
@@ -43,6 +50,7 @@ public final class Admission {
      */
     public Admission(int maxConnections, int maxUnauthenticated, EventCounters<Event> counters, HandshakeGate gate) {
         this.maxConnections = maxConnections;
+        this.maxUnauthenticated = maxUnauthenticated;
         this.counters = counters;
         this.pending = gate.pending().listener(maxUnauthenticated);
         this.reserved = gate::isReserved;
@@ -67,6 +75,21 @@ public final class Admission {
             connection.authenticated();
         }
 
+        /** Counts a proxy's connection against the client that now uses it. Returns false if that client is at its limit. */
+        public boolean chargeTo(ConnectionPeer client) {
+            boolean charged = connection.chargeTo(AddressKey.of(client.client()));
+            if (!charged) {
+                counters.count(Event.REFUSED_FULL);
+                logLimit("refused a request", client, true);
+            }
+            return charged;
+        }
+
+        /** Stops counting a proxy's connection against the client that has used it. */
+        public void chargeToNobody() {
+            connection.chargeTo(null);
+        }
+
         /** The connection has a session and can no longer be displaced. */
         public void established() {
             connection.remove();
@@ -87,24 +110,56 @@ public final class Admission {
      *
      * @param close closes the connection if it is displaced later; called on any thread
      */
-    public @Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
+    public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
+        return admit(peer, AddressKey.of(peer.client()), close);
+    }
+
+    /** Like {@link #admit}, for a configured proxy. It carries many clients, so only the limits of the listener and the node apply. */
+    public @Nullable Ticket admitProxy(ConnectionPeer proxy, Runnable close) {
+        return admit(proxy, null, close);
+    }
+
+    private @Nullable Ticket admit(ConnectionPeer peer, @Nullable String address, Runnable close) {
         int open = connections.incrementAndGet();
         if (closed) {
             connectionClosed();
             return null;
         }
         PendingConnections.Connection connection =
-                pending.add(AddressKey.of(peer), open > maxConnections, reserved.test(peer), () -> {
+                pending.add(address, open > maxConnections, reserved.test(peer), () -> {
                     counters.count(Event.DISPLACED);
+                    logLimit("displaced an idle connection", peer, address != null && pending.isAtLimit(address));
                     close.run();
                 });
         if (connection == null) {
             connectionClosed();
             counters.count(Event.REFUSED_FULL);
+            logLimit("refused a connection", peer, address != null && pending.isAtLimit(address));
             return null;
         }
         counters.count(Event.CONNECTED);
         return new Ticket(connection);
+    }
+
+    private void logLimit(String action, ConnectionPeer peer, boolean perAddress) {
+        if (!warnings.allows(peer)) {
+            return;
+        }
+        if (perAddress) {
+            LOG.warn(
+                    "{} from {} to port {}: too many unauthenticated connections from this address (limit {}); if it is a"
+                            + " proxy, list it in trestle.web.proxies or trestle.proxy-protocol and let it report its clients",
+                    action,
+                    peer,
+                    peer.server().getPort(),
+                    maxUnauthenticated);
+        } else {
+            LOG.warn(
+                    "{} from {} to port {}: too many connections on this port, or too many logins in progress on this node",
+                    action,
+                    peer,
+                    peer.server().getPort());
+        }
     }
 
     public int connections() {

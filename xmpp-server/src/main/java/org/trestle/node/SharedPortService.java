@@ -111,9 +111,9 @@ final class SharedPortService implements Capability {
                             dependencies.web(),
                             new TlsAlpnChallengeService(dependencies.challenges())),
                     "trestle.listen.shared",
-                    new SharedPort.Proxies(
-                            from -> config.turn().proxies().stream().anyMatch(network -> network.contains(from)),
-                            from -> config.web().proxies().stream().anyMatch(network -> network.contains(from))),
+                    config.web()
+                            .balancers()
+                            .rules(config.turn().proxies(), config.web().proxies()),
                     new SharedLimits(
                             defaults.undecided(),
                             config.xmpp().limits().unauthenticatedPerAddress(),

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.trestle.net.peer.ConnectionPeer;
 
 final class AdmissionTest {
 
@@ -71,7 +72,7 @@ final class AdmissionTest {
         assertTrue(empty.isDone());
     }
 
-    private static InetSocketAddress peer(String address) throws UnknownHostException {
-        return new InetSocketAddress(InetAddress.getByName(address), 1);
+    private static ConnectionPeer peer(String address) throws UnknownHostException {
+        return ConnectionPeer.direct(new InetSocketAddress(InetAddress.getByName(address), 1));
     }
 }

@@ -34,6 +34,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.net.Transports;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
@@ -97,7 +98,7 @@ final class AcmeTest {
                         new SharedPort.Settings(
                                 List.of(web, new TlsAlpnChallengeService(challenges)),
                                 "test",
-                                SharedPort.Proxies.NONE,
+                                ProxyProtocol.none(),
                                 SharedLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);

@@ -36,6 +36,7 @@ import org.trestle.net.ServerTls;
 import org.trestle.net.Transports;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
@@ -181,7 +182,10 @@ abstract class SharedPortHarness {
                         group,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                services, "the port", new SharedPort.Proxies(proxies, address -> false), limits))
+                                services,
+                                "the port",
+                                new ProxyProtocol("the option", proxies, address -> false),
+                                limits))
                 .toCompletableFuture()
                 .get(SECONDS, TimeUnit.SECONDS);
     }

@@ -1,11 +1,14 @@
 package org.trestle.turn.net;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * A PROXY protocol version 2 header, which identifies the client behind a proxy.
+ * A PROXY protocol header of version 1 (text) or 2 (binary), which identifies the client behind a proxy.
  *
  * @param length the length of the header in bytes
  * @param source the client's address; null for the proxy's own connections (LOCAL) or if the family is not TCP over IP
@@ -27,6 +30,8 @@ public record ProxyHeader(
     static final int MAX_BYTES = 1_024;
 
     private static final byte[] SIGNATURE = {0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0x54, 0x0a};
+    private static final byte[] TEXT_SIGNATURE = "PROXY ".getBytes(StandardCharsets.US_ASCII);
+    private static final int MAX_TEXT_BYTES = 107;
     private static final int TCP_IPV4 = 0x11;
     private static final int TCP_IPV6 = 0x21;
     private static final int TYPE_SSL = 0x20;
@@ -42,11 +47,8 @@ public record ProxyHeader(
     /** Parses the header at the reader index without advancing the index. Returns null if more bytes are needed. */
     public static @Nullable ProxyHeader read(ByteBuf bytes) {
         int at = bytes.readerIndex();
-        int available = Math.min(SIGNATURE.length, bytes.readableBytes());
-        for (int i = 0; i < available; i++) {
-            if (bytes.getByte(at + i) != SIGNATURE[i]) {
-                return INVALID;
-            }
+        if (!mayBeginWith(bytes, SIGNATURE)) {
+            return mayBeginWith(bytes, TEXT_SIGNATURE) ? readText(bytes) : INVALID;
         }
         if (bytes.readableBytes() < FIXED_BYTES) {
             return null;
@@ -62,6 +64,52 @@ public record ProxyHeader(
         return command == 0x20
                 ? new ProxyHeader(length, null, null, false, false)
                 : addresses(bytes, at, length, bytes.getUnsignedByte(at + 13));
+    }
+
+    /** Whether the bytes begin with the signature of either version, even if the rest of the header is invalid. */
+    public static boolean hasSignature(ByteBuf bytes) {
+        return (bytes.readableBytes() >= SIGNATURE.length && mayBeginWith(bytes, SIGNATURE))
+                || (bytes.readableBytes() >= TEXT_SIGNATURE.length && mayBeginWith(bytes, TEXT_SIGNATURE));
+    }
+
+    private static boolean mayBeginWith(ByteBuf bytes, byte[] signature) {
+        for (int i = 0; i < Math.min(signature.length, bytes.readableBytes()); i++) {
+            if (bytes.getByte(bytes.readerIndex() + i) != signature[i]) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Parses a line such as {@code PROXY TCP4 192.0.2.1 192.0.2.2 40000 443}. */
+    private static @Nullable ProxyHeader readText(ByteBuf bytes) {
+        int length = bytes.bytesBefore(Math.min(bytes.readableBytes(), MAX_TEXT_BYTES), (byte) '\n') + 1;
+        if (length == 0) {
+            return bytes.readableBytes() < MAX_TEXT_BYTES ? null : INVALID;
+        }
+        String line = bytes.toString(bytes.readerIndex(), length, StandardCharsets.US_ASCII);
+        if (!line.endsWith("\r\n")) {
+            return INVALID;
+        }
+        String[] fields = line.substring(0, length - 2).split(" ", -1);
+        if (fields[1].equals("UNKNOWN")) {
+            return new ProxyHeader(length, null, null, true, false);
+        }
+        if (fields.length != 6 || !(fields[1].equals("TCP4") || fields[1].equals("TCP6"))) {
+            return INVALID;
+        }
+        TransportAddress source = textAddress(fields[2], fields[4]);
+        TransportAddress destination = textAddress(fields[3], fields[5]);
+        return source == null || destination == null
+                ? INVALID
+                : new ProxyHeader(length, source, destination, true, false);
+    }
+
+    private static @Nullable TransportAddress textAddress(String address, String port) {
+        InetAddress ip = NetUtil.createInetAddressFromIpAddressString(address);
+        return ip != null && port.matches("\\d{1,5}") && Integer.parseInt(port) <= 0xffff
+                ? TransportAddress.of(ip, Integer.parseInt(port))
+                : null;
     }
 
     private static ProxyHeader addresses(ByteBuf bytes, int at, int length, int family) {

@@ -25,6 +25,7 @@ import org.trestle.auth.attempts.AddressKey;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.LatencyHistogram;
 import org.trestle.cluster.budget.Resource;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * Admits a bounded number of handshakes at a time, queues a bounded number, and refuses the rest before any expensive work is done.
@@ -105,8 +106,8 @@ public final class HandshakeGate {
         return pending;
     }
 
-    public boolean isReserved(InetSocketAddress peer) {
-        return peer.getAddress() != null && reserved.test(peer.getAddress());
+    public boolean isReserved(ConnectionPeer peer) {
+        return peer.isIn(reserved);
     }
 
     /** Prefers handshakes from this address for a while, because a resumable session has lost its connection from there. */
@@ -118,18 +119,18 @@ public final class HandshakeGate {
      * Returns true, and counts a refusal, if a handshake from this address would be refused now. This lets a transport refuse before
      * it allocates anything for the connection.
      */
-    public boolean refuses(InetSocketAddress peer, boolean tlsCompleted) {
+    public boolean refuses(ConnectionPeer peer, boolean tlsCompleted) {
         return refuses(peer, tlsCompleted, 0);
     }
 
     /** Like the other form, after {@code ahead} accepted connections that are expected to request a slot as new logins. */
-    public boolean refuses(InetSocketAddress peer, boolean tlsCompleted, int ahead) {
+    public boolean refuses(ConnectionPeer peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {
             if (queued == 0) {
                 return false;
             }
         }
-        String address = AddressKey.of(peer);
+        String address = AddressKey.of(peer.client());
         Preference preference = preference(peer, address, tlsCompleted);
         synchronized (lock) {
             if (queue(preference).hasRoom(address, preference == Preference.NEW ? ahead : 0)) {
@@ -146,8 +147,8 @@ public final class HandshakeGate {
      * @param loop the connection's event loop, on which this must be called
      * @param tlsCompleted whether the client has completed TLS, so that a refusal would waste that work
      */
-    public Handshake begin(InetSocketAddress peer, ScheduledExecutorService loop, boolean tlsCompleted) {
-        String address = AddressKey.of(peer);
+    public Handshake begin(ConnectionPeer peer, ScheduledExecutorService loop, boolean tlsCompleted) {
+        String address = AddressKey.of(peer.client());
         Handshake handshake =
                 new Handshake(this, address, preference(peer, address, tlsCompleted), loop, nanos.getAsLong());
         boolean admitted;
@@ -169,7 +170,7 @@ public final class HandshakeGate {
         return handshake;
     }
 
-    private Preference preference(InetSocketAddress peer, String address, boolean tlsCompleted) {
+    private Preference preference(ConnectionPeer peer, String address, boolean tlsCompleted) {
         if (isReserved(peer)) {
             return Preference.RESERVED;
         }

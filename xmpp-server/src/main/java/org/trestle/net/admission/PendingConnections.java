@@ -104,18 +104,27 @@ public final class PendingConnections {
             this.perAddress = perAddress;
         }
 
+        /** Whether this address has as many unauthenticated connections as it may have. */
+        public boolean isAtLimit(String address) {
+            synchronized (lock) {
+                Group same = byAddress.get(address);
+                return same != null && same.size() >= perAddress;
+            }
+        }
+
         /**
          * Adds a connection, or returns null if there is no room for it.
          *
+         * @param address null for a connection of a proxy, which counts against no address
          * @param full whether the listener is at its own limit, so that one of its connections must be displaced
          * @param reserved whether the connection may displace a handshake in progress of another address
          * @param displace closes the new connection if it is displaced later; called on any thread
          */
-        public @Nullable Connection add(String address, boolean full, boolean reserved, Runnable displace) {
-            Connection connection = new Connection(this, address, displace);
+        public @Nullable Connection add(@Nullable String address, boolean full, boolean reserved, Runnable displace) {
+            Connection connection = new Connection(this, displace);
             Connection victim = null;
             synchronized (lock) {
-                Group same = byAddress.get(address);
+                Group same = address == null ? null : byAddress.get(address);
                 Group crowded = null;
                 if (same != null && same.size() >= perAddress) {
                     crowded = same;
@@ -134,7 +143,7 @@ public final class PendingConnections {
                 }
                 node.idle.add(connection);
                 all.idle.add(connection);
-                byAddress.computeIfAbsent(address, first -> new Group()).idle.add(connection);
+                connection.joinAddress(address);
             }
             if (victim != null) {
                 victim.displace.run();
@@ -146,13 +155,13 @@ public final class PendingConnections {
     /** One connection without a session. */
     public final class Connection {
         private final Listener listener;
-        private final String address;
         private final Runnable displace;
+        private @Nullable String address;
         private long progressed;
+        private boolean removed;
 
-        private Connection(Listener listener, String address, Runnable displace) {
+        private Connection(Listener listener, Runnable displace) {
             this.listener = listener;
-            this.address = address;
             this.displace = displace;
         }
 
@@ -162,7 +171,7 @@ public final class PendingConnections {
                 progressed = nanos.getAsLong();
                 node.moveToStarted(this);
                 listener.all.moveToStarted(this);
-                Group same = listener.byAddress.get(address);
+                Group same = address == null ? null : listener.byAddress.get(address);
                 if (same != null) {
                     same.moveToStarted(this);
                 }
@@ -181,18 +190,52 @@ public final class PendingConnections {
         /** Stops counting the connection, because it has a session or is closed. */
         public void remove() {
             synchronized (lock) {
+                removed = true;
                 leaveListener();
                 node.remove(this);
             }
         }
 
-        private boolean leaveListener() {
-            boolean present = listener.all.remove(this);
-            if (present) {
+        /**
+         * Counts this connection of a proxy against another address, or against none if that is null. Returns false if the address
+         * is at its limit. Nothing is displaced, because all connections that a proxy holds for an address have a request in progress.
+         */
+        public boolean chargeTo(@Nullable String client) {
+            synchronized (lock) {
+                leaveAddress();
+                if (client == null || removed) {
+                    return true;
+                }
+                Group same = listener.byAddress.get(client);
+                if (same != null && same.size() >= listener.perAddress) {
+                    return false;
+                }
+                joinAddress(client);
+                return true;
+            }
+        }
+
+        private void joinAddress(@Nullable String client) {
+            address = client;
+            if (client != null) {
+                listener.byAddress
+                        .computeIfAbsent(client, first -> new Group())
+                        .idle
+                        .add(this);
+            }
+        }
+
+        private void leaveAddress() {
+            if (address != null) {
                 listener.byAddress.computeIfPresent(
                         address, (key, same) -> same.remove(this) && same.size() == 0 ? null : same);
+                address = null;
             }
-            return present;
+        }
+
+        private boolean leaveListener() {
+            leaveAddress();
+            return listener.all.remove(this);
         }
     }
 }

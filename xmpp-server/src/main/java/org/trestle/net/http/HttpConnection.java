@@ -222,6 +222,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
         IncomingRequest started = IncomingRequest.of(head, visitor, server::route);
         HttpAnswer refusal = started.refusal();
+        if (refusal == null && !visitor.beginRequest(started.peer())) {
+            refusal = started.route()
+                    .refusal(
+                            HttpResponseStatus.TOO_MANY_REQUESTS,
+                            "too many requests from your address are in progress; retry in a moment");
+        }
         if (refusal != null) {
             refuse(context, refusal);
             return;
@@ -300,6 +306,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         // A new task lets other connections run between pipelined requests.
         written.addListener(done -> context.executor().execute(() -> {
             writing = false;
+            visitor.endRequest(to.peer());
             if (done.isSuccess()) {
                 next(context);
             } else {

@@ -1,13 +1,31 @@
 package org.trestle.net.http;
 
-import java.net.InetSocketAddress;
+import io.netty.handler.codec.http.HttpHeaders;
 import org.trestle.net.Admission;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * The peer of an HTTP connection.
+ * The peer of an HTTP connection. Confined to the connection's event loop.
  *
  * @param encrypted whether the peer uses TLS
- * @param trusted whether the peer is this host or a configured proxy, which may use plaintext and set forwarding
- *     headers
  */
-record HttpPeer(InetSocketAddress peer, boolean encrypted, boolean trusted, Admission.Ticket ticket) {}
+record HttpPeer(ConnectionPeer peer, boolean encrypted, HttpProxies proxies, Admission.Ticket ticket) {
+
+    RequestOrigin origin(String host, HttpHeaders headers) {
+        return proxies.origin(peer, encrypted, host, headers);
+    }
+
+    /**
+     * A proxy uses one connection for many clients, so the connection counts against a client only during that client's request.
+     * Returns false if the client is at its limit.
+     */
+    boolean beginRequest(ConnectionPeer client) {
+        return client.path() != ConnectionPeer.Path.PROXY || ticket.chargeTo(client);
+    }
+
+    void endRequest(ConnectionPeer client) {
+        if (client.path() == ConnectionPeer.Path.PROXY) {
+            ticket.chargeToNobody();
+        }
+    }
+}

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * A complete HTTP request.
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param method the method in upper case
  * @param path the decoded path, which has no "." or ".." segments
  * @param query the decoded query parameters by name
- * @param client the client's address, as reported by a trusted proxy if there is one
+ * @param peer the client, as reported by a trusted proxy if there is one
  * @param secure whether the client uses HTTPS, to this node or to a trusted proxy
  * @param host the requested host and port, as in a URL
  * @param disconnected completes if the connection closes before the response is sent
@@ -27,13 +28,13 @@ public record HttpRequest(
         Map<String, List<String>> query,
         HttpHeaders headers,
         byte[] content,
-        InetSocketAddress client,
+        ConnectionPeer peer,
         boolean secure,
         String host,
         CompletableFuture<Void> disconnected,
         Runnable reserve) {
 
-    /** Creates a request that has no connection to protect. */
+    /** Creates a request of a directly connected client that has no connection to protect. */
     public HttpRequest(
             String method,
             String path,
@@ -44,7 +45,22 @@ public record HttpRequest(
             boolean secure,
             String host,
             CompletableFuture<Void> disconnected) {
-        this(method, path, query, headers, content, client, secure, host, disconnected, () -> {});
+        this(
+                method,
+                path,
+                query,
+                headers,
+                content,
+                ConnectionPeer.direct(client),
+                secure,
+                host,
+                disconnected,
+                () -> {});
+    }
+
+    /** Returns the client's address, for limits and logs. Access checks must use {@link #peer}. */
+    public InetSocketAddress client() {
+        return peer.client();
     }
 
     /** Returns the first value of a query parameter, or null if there is none. */

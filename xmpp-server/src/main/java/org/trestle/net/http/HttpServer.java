@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortService;
 
 /** Serves HTTP on any number of ports, with one set of routes and limits. Thread-safe. */
@@ -57,11 +58,15 @@ public final class HttpServer implements PortService {
      *
      * @param routes the first route that serves a path receives the request
      * @param tls called for each connection; the context must offer {@link #ALPN}
-     * @param proxies the addresses, in addition to loopback, that may use plaintext and set X-Forwarded-For and
-     *     X-Forwarded-Proto
+     * @param proxies the peers that may use plaintext and send forwarding headers
      */
-    public record Settings(
-            List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
+    public record Settings(List<HttpRoute> routes, Supplier<SslContext> tls, HttpProxies proxies, HttpLimits limits) {
+        /** Accepts any of the forwarding headers from these proxies. */
+        public Settings(
+                List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
+            this(routes, tls, new HttpProxies(proxies, HttpProxies.ClientHeader.AUTO), limits);
+        }
+
         public Settings {
             routes = List.copyOf(routes);
         }
@@ -116,16 +121,19 @@ public final class HttpServer implements PortService {
         if (admission.closed()) {
             return null;
         }
-        Admission.Ticket ticket = admission.admit(caller.client(), channel::close);
+        ConnectionPeer peer = caller.peer();
+        Admission.Ticket ticket = settings.proxies().isProxy(peer)
+                ? admission.admitProxy(peer, channel::close)
+                : admission.admit(peer, channel::close);
         if (ticket == null) {
             channel.close();
             return CompletableFuture.completedFuture(null);
         }
         channel.closeFuture().addListener(closed -> ticket.release());
         HttpPeer visitor = new HttpPeer(
-                caller.client(),
-                caller.encrypted() || caller.balancer() == Balancer.TERMINATES_TLS,
-                isTrusted(caller),
+                peer,
+                caller.encrypted() || peer.path() == ConnectionPeer.Path.TLS_BALANCER,
+                settings.proxies(),
                 ticket);
         HttpConnection connection = new HttpConnection(this, visitor, BufferGuard.of(channel));
         channel.pipeline()
@@ -143,18 +151,6 @@ public final class HttpServer implements PortService {
                         connection);
         open.add(channel);
         return CompletableFuture.completedFuture(null);
-    }
-
-    /**
-     * Returns whether the author of the requests is this host or a configured proxy. Behind a TCP load balancer the author is the
-     * client that the PROXY header names, which is trusted only if it is a configured HTTP proxy on another host.
-     */
-    private boolean isTrusted(Caller caller) {
-        InetAddress client = caller.client().getAddress();
-        if (caller.balancer() == Balancer.NONE) {
-            return client.isLoopbackAddress() || settings.proxies().test(client);
-        }
-        return !client.isLoopbackAddress() && settings.proxies().test(client);
     }
 
     HttpLimits limits() {

@@ -10,25 +10,18 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.util.NetUtil;
 import java.io.ByteArrayOutputStream;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** A request that is being received: its validated head, and the part of its body that has arrived. */
 final class IncomingRequest {
-    /**
-     * A host name or address with an optional port. The value is copied into links and headers, so nothing else is
-     * allowed.
-     */
-    private static final Pattern HOST = Pattern.compile("([\\w.-]{1,253}|\\[[0-9a-fA-F:.]{2,45}])(:\\d{1,5})?");
-
     private static final Pattern DOT_SEGMENT = Pattern.compile("(^|/)\\.{1,2}(/|$)");
 
     /** The approximate size of the objects that hold one header field. */
@@ -90,12 +83,12 @@ final class IncomingRequest {
                 || path.chars().anyMatch(c -> c < ' ' || c == '\\' || c == 0x7f)) {
             bad = "the URL does not have a normalized absolute path";
         }
-        Forwarded from = Forwarded.of(head.headers(), visitor);
+        RequestOrigin from = visitor.origin(host == null ? "" : host, head.headers());
         HttpRoute route = routes.apply(path);
         HttpAnswer wrong = bad == null ? null : route.refusal(HttpResponseStatus.BAD_REQUEST, bad);
         if (wrong == null && !from.mayServe() && !route.isPlain()) {
             wrong = HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
-                    .with(HttpHeaderNames.LOCATION, "https://" + host + asAscii(head.uri()));
+                    .with(HttpHeaderNames.LOCATION, "https://" + from.host() + asAscii(head.uri()));
         }
         if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
             wrong = tooLarge(route);
@@ -106,10 +99,11 @@ final class IncomingRequest {
                 query,
                 head.headers(),
                 new byte[0],
-                from.client(),
+                from.peer(),
                 from.secure(),
-                host == null ? "" : host,
-                new CompletableFuture<>());
+                from.host(),
+                new CompletableFuture<>(),
+                () -> {});
         return new IncomingRequest(head, route, validated, wrong);
     }
 
@@ -118,12 +112,7 @@ final class IncomingRequest {
         if (hosts.isEmpty() && head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
             return "localhost";
         }
-        return hosts.size() == 1 && isHost(hosts.get(0)) ? hosts.get(0) : null;
-    }
-
-    private static boolean isHost(String text) {
-        Matcher host = HOST.matcher(text);
-        return host.matches() && (!text.startsWith("[") || NetUtil.isValidIpV6Address(host.group(1)));
+        return hosts.size() == 1 && RequestOrigin.isHost(hosts.get(0)) ? hosts.get(0) : null;
     }
 
     /** Returns the request target if it is safe to copy into a header, and "/" otherwise. */
@@ -236,7 +225,7 @@ final class IncomingRequest {
                 validated.query(),
                 validated.headers(),
                 body,
-                validated.client(),
+                validated.peer(),
                 validated.secure(),
                 validated.host(),
                 validated.disconnected(),
@@ -246,6 +235,10 @@ final class IncomingRequest {
     /** Signals that the client has disconnected and will not receive the response. */
     void abandon() {
         validated.disconnected().complete(null);
+    }
+
+    ConnectionPeer peer() {
+        return validated.peer();
     }
 
     HttpRoute route() {

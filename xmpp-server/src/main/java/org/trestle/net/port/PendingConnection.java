@@ -4,12 +4,12 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
-import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
 import org.trestle.net.admission.Handshake;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortCounters.End;
 
 /** A connection whose protocol has not been detected yet. It counts against the port's limits and has a timeout. */
@@ -18,69 +18,63 @@ final class PendingConnection {
     private final SharedPort.State parts;
     private final Future<?> deadline;
     private Admission.Ticket ticket;
-    private InetSocketAddress peer;
-    private InetSocketAddress server;
-    private PortService.Balancer balancer = PortService.Balancer.NONE;
+    private ConnectionPeer peer;
+    private boolean awaitsHeader;
     private boolean ended;
 
-    private PendingConnection(
-            Channel channel,
-            SharedPort.State parts,
-            Admission.Ticket ticket,
-            InetSocketAddress peer,
-            InetSocketAddress server) {
+    private PendingConnection(Channel channel, SharedPort.State parts, Admission.Ticket ticket, ConnectionPeer peer) {
         this.channel = channel;
         this.parts = parts;
         this.ticket = ticket;
         this.peer = peer;
-        this.server = server;
+        this.awaitsHeader = peer.path() == ConnectionPeer.Path.DIRECT;
         this.deadline = channel.eventLoop()
-                .schedule(() -> end(End.TOO_SLOW), parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
+                .schedule(this::timedOut, parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(closed -> decided());
     }
 
-    /** Admits a connection. Closes it and returns null if a limit is reached or the peer has already disconnected. */
-    static @Nullable PendingConnection of(Channel channel, SharedPort.State parts) {
-        if (!(channel.remoteAddress() instanceof InetSocketAddress peer)
-                || !(channel.localAddress() instanceof InetSocketAddress server)) {
-            channel.close();
-            return null;
-        }
-        Admission.Ticket ticket = parts.admission().admit(peer, channel::close);
+    /** Admits a connection. Closes it and returns null if a limit is reached. */
+    static @Nullable PendingConnection of(Channel channel, ConnectionPeer peer, SharedPort.State parts) {
+        Admission.Ticket ticket = parts.proxies().isProxy(peer)
+                ? parts.admission().admitProxy(peer, channel::close)
+                : parts.admission().admit(peer, channel::close);
         if (ticket == null) {
             channel.close();
             return null;
         }
-        return new PendingConnection(channel, parts, ticket, peer, server);
+        return new PendingConnection(channel, parts, ticket, peer);
     }
 
     SharedPort.State parts() {
         return parts;
     }
 
-    /** Returns the client's address, as reported by a PROXY header if there is one. */
-    InetSocketAddress peer() {
+    /** Returns the client, as reported by a PROXY header if there is one. */
+    ConnectionPeer peer() {
         return peer;
     }
 
-    /** Returns the address that the client connected to. */
-    InetSocketAddress server() {
-        return server;
+    /** Whether the first bytes have yet to be checked for a PROXY header. */
+    boolean awaitsHeader() {
+        return awaitsHeader;
     }
 
-    PortService.Balancer balancer() {
-        return balancer;
-    }
-
-    void relayedBy(PortService.Balancer kind) {
-        balancer = kind;
+    private void timedOut() {
+        if (awaitsHeader) {
+            parts.proxies().timedOut(peer);
+        }
+        end(End.TOO_SLOW);
     }
 
     /**
-     * Admits the connection again under the addresses from its PROXY header. Closes it and returns false if a limit is
-     * reached.
+     * Records the result of the check for a PROXY header, and admits the connection again if the header named a client. Closes the
+     * connection and returns false if a limit is reached.
      */
-    boolean readmitAs(InetSocketAddress client, InetSocketAddress destination) {
+    boolean identify(ConnectionPeer client) {
+        awaitsHeader = false;
+        if (client.equals(peer)) {
+            return true;
+        }
         ticket.release();
         Admission.Ticket now = parts.admission().admit(client, channel::close);
         if (now == null) {
@@ -89,7 +83,6 @@ final class PendingConnection {
         }
         ticket = now;
         peer = client;
-        server = destination;
         return true;
     }
 

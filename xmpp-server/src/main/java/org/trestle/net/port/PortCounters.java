@@ -25,7 +25,7 @@ public final class PortCounters {
         OVERLOADED,
         /** TLS failed. */
         TLS_FAILED,
-        /** A required PROXY header is missing or malformed. */
+        /** A PROXY header is missing, malformed, or from an address that may not send one. */
         PROXY_REFUSED,
         /** An internal error occurred. */
         INTERNAL_ERROR;

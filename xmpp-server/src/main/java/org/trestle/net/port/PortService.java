@@ -3,10 +3,10 @@ package org.trestle.net.port;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * A service on a shared port, which recognizes its connections by their first bytes. It is called on their event loops
@@ -18,18 +18,8 @@ public interface PortService {
      * The properties of an incoming connection.
      *
      * @param encrypted whether the port has terminated TLS
-     * @param client the client's address, as reported by a PROXY header if there is one
-     * @param server the address that the client connected to
-     * @param balancer what a PROXY header says about the connection
      */
-    record Caller(boolean encrypted, InetSocketAddress client, InetSocketAddress server, Balancer balancer) {}
-
-    /** Whether a TCP load balancer relays the connection. If so, the bytes come from the client and not from the socket's peer. */
-    enum Balancer {
-        NONE,
-        PASSES_BYTES,
-        TERMINATES_TLS
-    }
+    record Caller(boolean encrypted, ConnectionPeer peer) {}
 
     /** Returns the metric tag for the connections that this service takes over. */
     String name();

@@ -9,19 +9,16 @@ import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.net.ReportedAddress;
 import org.trestle.net.admission.TlsRefusal;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.PortCounters.End;
-import org.trestle.turn.net.ProxyHeader;
-import org.trestle.turn.stun.TransportAddress;
 
 /**
  * Detects the protocol of a connection from its first bytes: a PROXY header (from configured proxies), TLS, or the
@@ -35,15 +32,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private final PendingConnection connection;
     private final boolean encrypted;
-    private Header header;
     private Phase phase = Phase.LISTENING;
-
-    /** Whether a PROXY protocol header is expected first. */
-    enum Header {
-        NONE,
-        POSSIBLE,
-        DUE
-    }
 
     private enum Phase {
         LISTENING,
@@ -54,9 +43,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     /** @param encrypted whether the input has already been decrypted */
-    ProtocolDetector(PendingConnection connection, Header header, boolean encrypted) {
+    ProtocolDetector(PendingConnection connection, boolean encrypted) {
         this.connection = connection;
-        this.header = header;
         this.encrypted = encrypted;
     }
 
@@ -66,7 +54,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             return;
         }
-        if (phase == Phase.HANDING_OVER || !ctx.channel().isActive() || (header != Header.NONE && !proxy(in))) {
+        if (phase == Phase.HANDING_OVER || !ctx.channel().isActive() || (connection.awaitsHeader() && !proxy(in))) {
             return;
         }
         if (!encrypted && in.isReadable() && in.getUnsignedByte(in.readerIndex()) == ClientHello.HANDSHAKE) {
@@ -84,36 +72,16 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     /** Processes the PROXY header. Returns whether detection can continue with the bytes that follow. */
     private boolean proxy(ByteBuf in) {
-        ProxyHeader read = ProxyHeader.read(in);
-        if (read == null) {
-            return false;
-        }
-        if (read.isInvalid() && header == Header.DUE) {
-            end(End.PROXY_REFUSED);
-            return false;
-        }
-        header = Header.NONE;
-        if (read.isInvalid()) {
-            return true;
-        }
-        in.skipBytes(read.length());
-        if (read.relayed()) {
-            connection.relayedBy(
-                    read.clientTls() ? PortService.Balancer.TERMINATES_TLS : PortService.Balancer.PASSES_BYTES);
-        }
-        TransportAddress source = read.source();
-        TransportAddress destination = read.destination();
-        InetSocketAddress client =
-                source == null ? ReportedAddress.UNKNOWN : ReportedAddress.of(address(source), connection.peer());
-        if (read.relayed()
-                && !connection.readmitAs(client, destination == null ? connection.server() : address(destination))) {
+        ProxyProtocol.Result result = connection.parts().proxies().read(in, connection.peer());
+        if (result instanceof ProxyProtocol.Identified identified) {
+            if (connection.identify(identified.peer())) {
+                return true;
+            }
             phase = Phase.OVER;
+        } else if (result instanceof ProxyProtocol.Rejected) {
+            end(End.PROXY_REFUSED);
         }
-        return phase == Phase.LISTENING;
-    }
-
-    private static InetSocketAddress address(TransportAddress address) {
-        return new InetSocketAddress(address.ip(), address.port());
+        return false;
     }
 
     private void hello(ChannelHandlerContext ctx, ByteBuf in) {
@@ -122,8 +90,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             return;
         }
         SharedPort.State parts = connection.parts();
-        PortService service =
-                parts.services().choose(hello, connection.server().getAddress().getHostAddress());
+        PortService service = parts.services()
+                .choose(hello, connection.peer().server().getAddress().getHostAddress());
         if (service == null) {
             phase = Phase.OVER;
             connection.end(End.NO_PROTOCOL.tag(), Unpooled.wrappedBuffer(NO_APPLICATION_PROTOCOL));
@@ -153,7 +121,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         BufferGuard guard = BufferGuard.of(ctx.channel());
-        ctx.pipeline().addAfter(ctx.name(), null, guard.watch(new ProtocolDetector(connection, Header.NONE, true)));
+        ctx.pipeline().addAfter(ctx.name(), null, guard.watch(new ProtocolDetector(connection, true)));
         ctx.pipeline().addAfter(ctx.name(), "tls", guard.watch(handler));
         ctx.pipeline().remove(this);
     }
@@ -186,9 +154,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (service.limitsItsBuffers() && channel.pipeline().get(BufferGuard.class) != null) {
             channel.pipeline().remove(BufferGuard.class);
         }
-        CompletionStage<Void> taken = service.takeOver(
-                channel,
-                new PortService.Caller(encrypted, connection.peer(), connection.server(), connection.balancer()));
+        CompletionStage<Void> taken = service.takeOver(channel, new PortService.Caller(encrypted, connection.peer()));
         if (taken == null) {
             phase = Phase.OVER;
             connection.end(service.unavailableTag(), Unpooled.EMPTY_BUFFER);

@@ -10,22 +10,24 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.trestle.net.AcceptGuard;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
 import org.trestle.net.Transports;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
 
 /** A listening socket that several services share. Thread-safe. */
 public final class SharedPort {
-    private final Channel socket;
+    private final @Nullable Channel socket;
+    private final Initializer initializer;
     private final State parts;
     private final ChannelGroup undecided;
 
@@ -34,39 +36,47 @@ public final class SharedPort {
      *
      * @param services the services; the first one is the default for TLS clients that indicate no service
      * @param option the configuration option that sets the port, for error messages
-     * @param proxies the peers that send a PROXY protocol version 2 header first
+     * @param proxies the peers that send a PROXY protocol header first
      * @param buffers the budgets that its connections are charged to
      */
     public record Settings(
-            List<PortService> services, String option, Proxies proxies, SharedLimits limits, BufferBudgets buffers) {
-        public Settings(List<PortService> services, String option, Proxies proxies, SharedLimits limits) {
+            List<PortService> services,
+            String option,
+            ProxyProtocol proxies,
+            SharedLimits limits,
+            BufferBudgets buffers) {
+        public Settings(List<PortService> services, String option, ProxyProtocol proxies, SharedLimits limits) {
             this(services, option, proxies, limits, BufferBudgets.standalone());
         }
-    }
-
-    /**
-     * The addresses of proxies.
-     *
-     * @param must the peers whose connections are closed unless they begin with a PROXY header
-     * @param may the peers whose connections may begin with a PROXY header
-     */
-    public record Proxies(Predicate<InetAddress> must, Predicate<InetAddress> may) {
-        public static final Proxies NONE = new Proxies(address -> false, address -> false);
     }
 
     /** The state that all connections of the port share. */
     record State(
             PortServices services,
-            Proxies proxies,
+            ProxyProtocol proxies,
             SharedLimits limits,
             Admission admission,
             EventCounters<Admission.Event> arrivals,
             PortCounters counters) {}
 
-    private SharedPort(Channel socket, State parts, ChannelGroup undecided) {
+    private SharedPort(@Nullable Channel socket, Initializer initializer) {
         this.socket = socket;
-        this.parts = parts;
-        this.undecided = undecided;
+        this.initializer = initializer;
+        this.parts = initializer.parts;
+        this.undecided = initializer.open;
+    }
+
+    /** Creates a port that does not listen, and receives its connections through {@link #adopt}. */
+    public static SharedPort withoutSocket(Settings settings) {
+        return new SharedPort(null, new Initializer(settings));
+    }
+
+    /**
+     * Serves a connection that was established elsewhere, such as one that an edge tunnels. Must be called on the connection's event
+     * loop, while the connection is open. A PROXY header is accepted only if the peer is a direct one.
+     */
+    public void adopt(Channel channel, ConnectionPeer peer) {
+        initializer.enter(channel, peer);
     }
 
     /**
@@ -77,16 +87,7 @@ public final class SharedPort {
      * @return a stage that fails with a descriptive {@link IOException} if binding fails
      */
     public static CompletionStage<SharedPort> open(EventLoopGroup group, InetSocketAddress address, Settings settings) {
-        EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
-        SharedLimits limits = settings.limits();
-        State parts = new State(
-                new PortServices(settings.services()),
-                settings.proxies(),
-                limits,
-                new Admission(limits.undecided(), limits.undecidedPerAddress(), arrivals, limits.gate()),
-                arrivals,
-                new PortCounters(settings.services()));
-        ChannelGroup undecided = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+        Initializer initializer = new Initializer(settings);
         ChannelFuture bound = new ServerBootstrap()
                 .group(group)
                 .channel(Transports.serverChannel(group))
@@ -95,13 +96,13 @@ public final class SharedPort {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .handler(new AcceptGuard(arrivals))
-                .childHandler(new Initializer(parts, undecided, settings.buffers()))
+                .handler(new AcceptGuard(initializer.parts.arrivals()))
+                .childHandler(initializer)
                 .bind(address);
         CompletableFuture<SharedPort> listening = new CompletableFuture<>();
         bound.addListener(done -> {
             if (done.isSuccess()) {
-                listening.complete(new SharedPort(bound.channel(), parts, undecided));
+                listening.complete(new SharedPort(bound.channel(), initializer));
             } else {
                 listening.completeExceptionally(new IOException(
                         "cannot listen on " + address.getAddress().getHostAddress() + " port " + address.getPort()
@@ -116,31 +117,39 @@ public final class SharedPort {
     /** Admits connections and starts protocol detection. */
     private static final class Initializer extends ChannelInitializer<Channel> {
         private final State parts;
-        private final ChannelGroup open;
+        private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         private final BufferBudgets buffers;
 
-        Initializer(State parts, ChannelGroup open, BufferBudgets buffers) {
-            this.buffers = buffers;
-            this.parts = parts;
-            this.open = open;
-        }
-
-        private ProtocolDetector.Header header(PendingConnection connection) {
-            InetAddress peer = connection.peer().getAddress();
-            if (parts.proxies().must().test(peer)) {
-                return ProtocolDetector.Header.DUE;
-            }
-            return parts.proxies().may().test(peer) ? ProtocolDetector.Header.POSSIBLE : ProtocolDetector.Header.NONE;
+        Initializer(Settings settings) {
+            EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
+            SharedLimits limits = settings.limits();
+            this.buffers = settings.buffers();
+            this.parts = new State(
+                    new PortServices(settings.services()),
+                    settings.proxies(),
+                    limits,
+                    new Admission(limits.undecided(), limits.undecidedPerAddress(), arrivals, limits.gate()),
+                    arrivals,
+                    new PortCounters(settings.services()));
         }
 
         @Override
         protected void initChannel(Channel channel) {
-            PendingConnection connection = PendingConnection.of(channel, parts);
+            ConnectionPeer peer = ConnectionPeer.of(channel);
+            if (peer.client().isUnresolved() || peer.server().isUnresolved()) {
+                channel.close(); // The peer has already disconnected.
+            } else {
+                enter(channel, peer);
+            }
+        }
+
+        void enter(Channel channel, ConnectionPeer peer) {
+            PendingConnection connection = PendingConnection.of(channel, peer, parts);
             if (connection == null) {
                 return;
             }
             BufferGuard guard = BufferGuard.install(channel, buffers);
-            channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, header(connection), false)));
+            channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, false)));
             open.add(channel);
             if (parts.admission().closed()) {
                 // The port was closed concurrently, and the closing thread may have missed this connection.
@@ -151,7 +160,7 @@ public final class SharedPort {
 
     /** Returns the listening address. */
     public InetSocketAddress address() {
-        return (InetSocketAddress) socket.localAddress();
+        return socket == null ? ConnectionPeer.UNKNOWN : (InetSocketAddress) socket.localAddress();
     }
 
     /** Returns the number of connections whose protocol has not been detected yet. */
@@ -175,12 +184,17 @@ public final class SharedPort {
      */
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
-        socket.close().addListener(done -> {
+        Runnable closeConnections = () -> {
             parts.admission().close();
             undecided
                     .close(channel -> channel.pipeline().get(ProtocolDetector.class) != null)
                     .addListener(gone -> closed.complete(null));
-        });
+        };
+        if (socket == null) {
+            closeConnections.run();
+        } else {
+            socket.close().addListener(done -> closeConnections.run());
+        }
         return closed;
     }
 }

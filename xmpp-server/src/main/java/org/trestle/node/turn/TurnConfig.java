@@ -18,7 +18,7 @@ import org.trestle.turn.policy.IpNetwork;
  * @param relayAddress the address on which relayed ports are bound; null means the first listen address
  * @param publicAddress the address advertised instead of {@code relayAddress} behind a 1:1 NAT, or null
  * @param name the name advertised to TLS clients; null means a name in the certificate that resolves to this relay
- * @param proxies the networks whose connections begin with a PROXY protocol version 2 header
+ * @param proxies the networks whose connections begin with a PROXY protocol header
  * @param users the users of a stand-alone relay
  * @param keys the shared keys of a stand-alone relay, newest last
  * @param drain how long the node waits for allocations to end when it stops; zero disables waiting

@@ -57,7 +57,11 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
     @Override
     public @Nullable CompletionStage<Void> takeOver(Channel channel, Caller caller) {
         return taker.adopt(
-                channel, new RelayServer.AdoptedConnection(caller.encrypted(), caller.client(), caller.server()));
+                channel,
+                new RelayServer.AdoptedConnection(
+                        caller.encrypted(),
+                        caller.peer().client(),
+                        caller.peer().server()));
     }
 
     @Override

@@ -37,7 +37,7 @@ final class MetricsRoute implements HttpRoute {
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
         InetAddress client = request.client().getAddress();
-        return client.isLoopbackAddress() || monitors.test(client)
+        return request.peer().isLocal() || request.peer().isIn(monitors)
                 ? scrape()
                 : administrators.authorize(
                         request,

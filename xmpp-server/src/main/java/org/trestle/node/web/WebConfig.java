@@ -2,8 +2,10 @@ package org.trestle.node.web;
 
 import java.util.List;
 import java.util.regex.Pattern;
+import org.trestle.net.http.HttpProxies;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
+import org.trestle.node.config.ProxyProtocolConfig;
 import org.trestle.turn.policy.IpNetwork;
 
 /**
@@ -13,9 +15,16 @@ import org.trestle.turn.policy.IpNetwork;
  * @param monitors the networks that may read the metrics
  * @param openRelayCheck whether the relay check is available without a login
  * @param origins the origins of web pages that may connect to XMPP
+ * @param clientHeader the header in which the proxies name the client
+ * @param balancers the load balancers that must send a PROXY protocol header
  */
 public record WebConfig(
-        List<IpNetwork> proxies, List<IpNetwork> monitors, boolean openRelayCheck, List<String> origins) {
+        List<IpNetwork> proxies,
+        List<IpNetwork> monitors,
+        boolean openRelayCheck,
+        List<String> origins,
+        HttpProxies.ClientHeader clientHeader,
+        ProxyProtocolConfig balancers) {
     private static final String ORIGINS =
             "a list of origins, such as [\"https://meet.example.com\"], or [\"*\"] for all origins";
     private static final Pattern ORIGIN = Pattern.compile("\\*|https?://([\\w.-]+|\\[[0-9a-fA-F:.]+])(:\\d{1,5})?");
@@ -32,7 +41,14 @@ public record WebConfig(
                 options.list("trestle.web.proxies", NETWORKS, IpNetwork::of),
                 options.list("trestle.web.monitors", NETWORKS, IpNetwork::of),
                 options.flag("trestle.web.open-relay-check"),
-                options.list("trestle.web.origins", ORIGINS, WebConfig::origin));
+                options.list("trestle.web.origins", ORIGINS, WebConfig::origin),
+                options.choice("trestle.web.client-header", HttpProxies.ClientHeader.class),
+                ProxyProtocolConfig.read(options, "trestle.proxy-protocol.web"));
+    }
+
+    HttpProxies httpProxies() {
+        return new HttpProxies(
+                address -> proxies.stream().anyMatch(network -> network.contains(address)), clientHeader);
     }
 
     private static String origin(String text) {

@@ -103,15 +103,15 @@ public final class WebService {
         this.buffers = parts.buffers();
         this.gate = parts.gate();
         this.commandExecutor = new WebCommandExecutor(config.console());
-        this.server = new HttpServer(
-                new HttpServer.Settings(routes(parts, commandExecutor), tls(parts), this::isProxy, HttpLimits.DEFAULT));
+        this.server = new HttpServer(new HttpServer.Settings(
+                routes(parts, commandExecutor), tls(parts), web.httpProxies(), HttpLimits.DEFAULT));
         NodeConfig.Listen listen = config.listen();
         this.plain = new HttpServer(new HttpServer.Settings(
                 List.of(
                         parts.challenges(),
                         new HttpsRedirectRoute(listen.shared() == 0 ? listen.web() : listen.shared())),
                 server::tls,
-                this::isProxy,
+                web.httpProxies(),
                 HttpLimits.DEFAULT));
         registerMetrics(parts.metrics());
     }
@@ -155,10 +155,6 @@ public final class WebService {
         }
     }
 
-    private boolean isProxy(InetAddress address) {
-        return web.proxies().stream().anyMatch(network -> network.contains(address));
-    }
-
     private void registerMetrics(MeterRegistry registry) {
         Gauge.builder("web.connections", server, HttpServer::connections).register(registry);
         Gauge.builder("web.unanswered", server, HttpServer::unanswered).register(registry);
@@ -191,7 +187,7 @@ public final class WebService {
         SharedPort.Settings settings = new SharedPort.Settings(
                 List.of(served),
                 option,
-                new SharedPort.Proxies(address -> false, this::isProxy),
+                web.balancers().rules(List.of(), web.proxies()),
                 SharedLimits.DEFAULT.withGate(gate),
                 buffers);
         for (InetAddress address :

@@ -37,7 +37,7 @@ public final class XmppWebSocketRoute implements HttpRoute {
     }
 
     static WebClient client(HttpRequest request) {
-        return new WebClient(request.client(), request.secure(), request.host(), WebQuery.of(request::parameter));
+        return new WebClient(request.peer(), request.secure(), request.host(), WebQuery.of(request::parameter));
     }
 
     @Override

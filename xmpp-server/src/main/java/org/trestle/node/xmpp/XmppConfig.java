@@ -11,14 +11,22 @@ import org.trestle.auth.attempts.FailureRate;
 import org.trestle.auth.cert.NameSource;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
+import org.trestle.node.config.ProxyProtocolConfig;
 import org.trestle.turn.policy.IpNetwork;
 
 /**
  * The XMPP options: {@code trestle.components}, {@code trestle.clients} and {@code trestle.limits}.
  *
  * @param plainNetworks the networks from which components may connect without TLS
+ * @param clientProxies the load balancers in front of the client port
+ * @param componentProxies the load balancers in front of the component port
  */
-public record XmppConfig(List<IpNetwork> plainNetworks, Clients clients, Limits limits) {
+public record XmppConfig(
+        List<IpNetwork> plainNetworks,
+        Clients clients,
+        Limits limits,
+        ProxyProtocolConfig clientProxies,
+        ProxyProtocolConfig componentProxies) {
     private static final String LIMITS = "trestle.limits.";
     private static final String LOGINS = "trestle.limits.failed-logins.";
     private static final String ANONYMOUS = "trestle.limits.anonymous-logins.";
@@ -82,7 +90,9 @@ public record XmppConfig(List<IpNetwork> plainNetworks, Clients clients, Limits 
                                 "trestle.clients.certificate-names",
                                 "a list of xmpp-addr, email, dns and common-name",
                                 XmppConfig::source)),
-                limits(options));
+                limits(options),
+                ProxyProtocolConfig.read(options, "trestle.proxy-protocol.client"),
+                ProxyProtocolConfig.read(options, "trestle.proxy-protocol.component"));
     }
 
     private static Limits limits(Options options) throws ConfigurationException {

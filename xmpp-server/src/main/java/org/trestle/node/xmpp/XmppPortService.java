@@ -3,13 +3,13 @@ package org.trestle.node.xmpp;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortService;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
@@ -19,7 +19,7 @@ import org.trestle.xmpp.stream.transport.tcp.XmppTls;
  * @param context supplies the TLS context of the client port
  * @param adopter {@link XmppService#adopt}
  */
-public record XmppPortService(Supplier<SslContext> context, BiPredicate<Channel, InetSocketAddress> adopter)
+public record XmppPortService(Supplier<SslContext> context, BiPredicate<Channel, ConnectionPeer> adopter)
         implements PortService {
     private static final int BYTE_ORDER_MARK = 0xef;
 
@@ -57,6 +57,6 @@ public record XmppPortService(Supplier<SslContext> context, BiPredicate<Channel,
 
     @Override
     public @Nullable CompletionStage<Void> takeOver(Channel channel, Caller caller) {
-        return adopter.test(channel, caller.client()) ? CompletableFuture.completedFuture(null) : null;
+        return adopter.test(channel, caller.peer()) ? CompletableFuture.completedFuture(null) : null;
     }
 }

@@ -2,7 +2,6 @@ package org.trestle.node.xmpp;
 
 import io.netty.channel.Channel;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.ports.ListenAddresses;
@@ -164,7 +164,7 @@ public final class XmppService {
      * Takes over a client connection from the shared port, on its event loop. Returns false if XMPP is not running or
      * refuses clients.
      */
-    public boolean adopt(Channel channel, InetSocketAddress peer) {
+    public boolean adopt(Channel channel, ConnectionPeer peer) {
         XmppServer running = server;
         return running != null && running.adopt(channel, peer);
     }

@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.PortTls;
 import org.trestle.net.ServerKeys;
+import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.ports.ListenAddresses;
@@ -89,8 +90,13 @@ public final class XmppSettingsFactory {
                 new ClientSettings(
                         !(config.clients().plainOnLoopback() && loopbackOnly),
                         ClientSettings.DEFAULT.saslAttempts(),
-                        streams(limits.clients())),
-                new ComponentSettings(config.plainNetworks(), streams(limits.components())),
+                        streams(limits.clients()),
+                        HandshakeGate.unlimited(),
+                        config.clientProxies().rules()),
+                new ComponentSettings(
+                        config.plainNetworks(),
+                        streams(limits.components()),
+                        config.componentProxies().rules()),
                 clients,
                 components,
                 List::of,

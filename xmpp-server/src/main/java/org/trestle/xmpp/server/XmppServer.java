@@ -26,6 +26,7 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.DomainJid;
@@ -219,10 +220,9 @@ public final class XmppServer {
      * Serves a client whose connection was accepted on another port. These connections share the limits of one port;
      * see {@link StreamServer#adopt}. Must be called on the connection's event loop, which must belong to this server.
      *
-     * @param peer the address to treat as the client's
      * @return false if this node accepts no clients; the caller then closes the connection
      */
-    public boolean adopt(Channel channel, InetSocketAddress peer) {
+    public boolean adopt(Channel channel, ConnectionPeer peer) {
         boolean accepted = gate.acceptsClients();
         if (accepted) {
             adopted.adopt(channel, peer);

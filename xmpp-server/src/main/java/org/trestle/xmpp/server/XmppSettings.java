@@ -70,7 +70,8 @@ public record XmppSettings(
 
     /** Returns these settings with the gate that all ports of the node share. */
     public XmppSettings withGate(HandshakeGate gate) {
-        ClientSettings gated = new ClientSettings(client.tlsRequired(), client.saslAttempts(), client.limits(), gate);
+        ClientSettings gated = new ClientSettings(
+                client.tlsRequired(), client.saslAttempts(), client.limits(), gate, client.proxies());
         return new XmppSettings(
                 clients,
                 components,

@@ -11,6 +11,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaParseResult;
 import org.trestle.xmpp.stanza.StanzaReader;
@@ -307,6 +308,11 @@ public final class StreamCore implements XmppStream {
 
     @Override
     public InetSocketAddress peer() {
+        return transport.peer().client();
+    }
+
+    @Override
+    public ConnectionPeer connectionPeer() {
         return transport.peer();
     }
 

@@ -1,20 +1,16 @@
 package org.trestle.xmpp.stream;
 
-import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
 import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** Admits, tracks and counts the streams of one endpoint, such as a port. Thread-safe. */
 public final class StreamEndpoint {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamEndpoint.class);
-
     private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
     private final StreamCounters counters = new StreamCounters();
     private final Set<StreamCore> open = ConcurrentHashMap.newKeySet();
@@ -40,12 +36,13 @@ public final class StreamEndpoint {
     }
 
     /** Admits a connection, or returns null if a limit is reached. See {@link Admission#admit}. */
-    public Admission.@Nullable Ticket admit(InetSocketAddress peer, Runnable close) {
-        Admission.Ticket ticket = admission.admit(peer, close);
-        if (ticket == null) {
-            LOG.debug("connection refused, a limit is reached: peer={}", peer);
-        }
-        return ticket;
+    public Admission.@Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
+        return admission.admit(peer, close);
+    }
+
+    /** Admits a load balancer's connection until its PROXY header has named the client. See {@link Admission#admitProxy}. */
+    public Admission.@Nullable Ticket admitProxy(ConnectionPeer proxy, Runnable close) {
+        return admission.admitProxy(proxy, close);
     }
 
     /**

@@ -1,11 +1,11 @@
 package org.trestle.xmpp.stream;
 
 import io.netty.channel.EventLoop;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Token;
@@ -19,8 +19,8 @@ public interface StreamTransport {
 
     EventLoop loop();
 
-    /** Returns the peer's address, as reported by a trusted proxy if there is one. */
-    InetSocketAddress peer();
+    /** Returns the peer, as reported by a trusted proxy if there is one. */
+    ConnectionPeer peer();
 
     /** See {@link XmppStream#port}. */
     default int port() {

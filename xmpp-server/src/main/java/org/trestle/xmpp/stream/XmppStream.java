@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -19,8 +20,13 @@ public interface XmppStream {
 
     EventLoop loop();
 
-    /** Returns the peer's address. */
+    /** Returns the peer's address, for limits and logs. Access checks must use {@link #connectionPeer}. */
     InetSocketAddress peer();
+
+    /** Returns the peer and the path by which it arrived. Thread-safe. */
+    default ConnectionPeer connectionPeer() {
+        return ConnectionPeer.direct(peer());
+    }
 
     /** Returns the local port, or 0 for web clients, which keep their port when they are redirected. */
     default int port() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** A gate with one slot, one place in each queue and a stopped clock, which a test can occupy. */
 public final class BusyGate {
@@ -29,8 +30,8 @@ public final class BusyGate {
     public void fill(EventLoop loop) throws Exception {
         InetSocketAddress other = new InetSocketAddress("192.0.2.1", 1);
         loop.submit(() -> {
-                    gate.begin(other, loop, false).awaits(work);
-                    fillers.add(gate.begin(other, loop, false));
+                    gate.begin(ConnectionPeer.direct(other), loop, false).awaits(work);
+                    fillers.add(gate.begin(ConnectionPeer.direct(other), loop, false));
                 })
                 .get(90, TimeUnit.SECONDS);
     }
@@ -42,7 +43,7 @@ public final class BusyGate {
 
     /** Waits until a client has taken the place in the queue, then frees the slot. */
     public void admitWhenQueued() throws InterruptedException {
-        while (!gate.refuses(new InetSocketAddress("192.0.2.2", 1), false)) {
+        while (!gate.refuses(ConnectionPeer.direct(new InetSocketAddress("192.0.2.2", 1)), false)) {
             if (!enqueued.tryAcquire(90, TimeUnit.SECONDS)) {
                 throw new AssertionError("no client has entered the queue");
             }

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.Budget;
+import org.trestle.net.peer.ConnectionPeer;
 
 final class HandshakeGateTest {
     private static final int FOCUS = 250;
@@ -28,13 +29,13 @@ final class HandshakeGateTest {
         clock.freezeTime();
         return new HandshakeGate(
                 new HandshakeLimits(slots, perTurn, queued, pending),
-                address -> address.equals(peer(FOCUS).getAddress()),
+                address -> address.equals(peer(FOCUS).client().getAddress()),
                 () -> now,
                 registry);
     }
 
-    private static InetSocketAddress peer(int host) {
-        return new InetSocketAddress("192.0.2." + host, 1);
+    private static ConnectionPeer peer(int host) {
+        return ConnectionPeer.direct(new InetSocketAddress("192.0.2." + host, 1));
     }
 
     private Handshake begin(HandshakeGate gate, int host) {
@@ -153,7 +154,7 @@ final class HandshakeGateTest {
         HandshakeGate gate = gate(1, 10, 4, 100);
         Handshake running = begin(gate, 1);
         List<Handshake> fresh = List.of(begin(gate, 2), begin(gate, 3), begin(gate, 4), begin(gate, 5));
-        gate.expectReturn(peer(100));
+        gate.expectReturn(peer(100).client());
         Handshake returning = begin(gate, 100);
         Handshake focus = begin(gate, FOCUS);
         assertEquals("refused", state(begin(gate, 6)));

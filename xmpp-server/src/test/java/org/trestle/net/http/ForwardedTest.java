@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -18,7 +19,9 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.net.Admission;
 import org.trestle.net.Transports;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
@@ -30,6 +33,7 @@ final class ForwardedTest {
     /** An unrelated field, followed by PP2_TYPE_SSL with PP2_CLIENT_SSL. */
     private static final String TLS_FIELDS = "0400020000" + "2000050100000000";
 
+    private final List<Socket> sockets = new ArrayList<>();
     private final EventLoopGroup loops = Transports.group(1, "forwarded-test");
     private final Predicate<InetAddress> proxies =
             address -> address.isLoopbackAddress() || address.getHostAddress().equals("192.0.2.9");
@@ -46,7 +50,7 @@ final class ForwardedTest {
                     new SharedPort.Settings(
                             List.of(server),
                             "the port",
-                            new SharedPort.Proxies(address -> false, proxies),
+                            new ProxyProtocol("the option", address -> false, proxies),
                             SharedLimits.DEFAULT))
             .toCompletableFuture()
             .join();
@@ -55,6 +59,11 @@ final class ForwardedTest {
         @Override
         public boolean serves(String path) {
             return true;
+        }
+
+        @Override
+        public int maxBodyBytes() {
+            return 1;
         }
 
         @Override
@@ -67,7 +76,10 @@ final class ForwardedTest {
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
         server.close();
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -125,6 +137,48 @@ final class ForwardedTest {
     void clientOfLocalProxyIsNeverThisHost() throws Exception {
         assertEquals("203.0.113.7 false", get("", "X-Forwarded-For: 203.0.113.7:40000\r\n"));
         assertEquals("0.0.0.0 false", get("", "X-Forwarded-For: unknown\r\n"));
-        assertEquals("0.0.0.0 false", get("", "Forwarded: for=203.0.113.7\r\n"));
+        assertEquals("203.0.113.7 false", get("", "Forwarded: for=203.0.113.7\r\n"));
+    }
+
+    /** Returns a connection whose request has been admitted and still lacks its body. */
+    private Socket unfinishedRequest(String client) throws IOException {
+        Socket socket = new Socket("127.0.0.1", port.address().getPort());
+        sockets.add(socket);
+        assertEquals("100", begin(socket, client));
+        return socket;
+    }
+
+    private static String begin(Socket socket, String client) throws IOException {
+        String head = "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\nX-Forwarded-For: ";
+        socket.getOutputStream().write((head + client + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII).substring(9);
+    }
+
+    @Test
+    void limitsEachClientInsteadOfTheProxy() throws Exception {
+        int limit = HttpLimits.DEFAULT.unauthenticatedPerAddress();
+        for (int host = 0; host < limit + 50; host++) {
+            unfinishedRequest("198.51.100." + host);
+        }
+        for (int request = 0; request < limit; request++) {
+            unfinishedRequest("203.0.113.7");
+        }
+        assertEquals("429", get("", "X-Forwarded-For: 203.0.113.7\r\n"));
+        assertEquals("203.0.113.8 false", get("", "X-Forwarded-For: 203.0.113.8\r\n"));
+        assertEquals(0, server.arrivals().total(Admission.Event.DISPLACED));
+        assertEquals(0, port.arrivals().total(Admission.Event.DISPLACED));
+    }
+
+    @Test
+    void idleConnectionOfProxyCountsAgainstNoClient() throws Exception {
+        for (int request = 0; request < HttpLimits.DEFAULT.unauthenticatedPerAddress() + 5; request++) {
+            Socket socket = unfinishedRequest("203.0.113.7");
+            socket.getOutputStream().write('x');
+            StringBuilder response = new StringBuilder();
+            while (response.indexOf("203.0.113.7 false") < 0) {
+                response.append((char) socket.getInputStream().readNBytes(1)[0]);
+            }
+        }
+        assertEquals("203.0.113.7 false", get("", "X-Forwarded-For: 203.0.113.7\r\n"));
     }
 }

@@ -33,6 +33,8 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.net.Transports;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
@@ -93,7 +95,7 @@ final class HttpBuffersTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT, budgets))
+                                List.of(server), "the port", ProxyProtocol.none(), SharedLimits.DEFAULT, budgets))
                 .toCompletableFuture()
                 .join();
     }
@@ -197,8 +199,7 @@ final class HttpBuffersTest {
         };
         stalled.freezeTime();
         BufferGuard.install(stalled, budgets);
-        server.takeOver(
-                stalled, new PortService.Caller(true, port.address(), port.address(), PortService.Balancer.NONE));
+        server.takeOver(stalled, new PortService.Caller(true, ConnectionPeer.direct(port.address())));
         stalled.writeInbound(Unpooled.copiedBuffer(get("/", "Connection: close\r\n"), StandardCharsets.US_ASCII));
         assertTrue(stalled.isOpen());
         stalled.advanceTimeBy(5, TimeUnit.MINUTES);

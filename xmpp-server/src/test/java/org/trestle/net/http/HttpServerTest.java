@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.net.Transports;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
@@ -100,7 +101,7 @@ final class HttpServerTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT))
+                                List.of(server), "the port", ProxyProtocol.none(), SharedLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
     }

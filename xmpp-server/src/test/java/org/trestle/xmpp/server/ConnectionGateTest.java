@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** A draining or fenced node refuses in ways that make proxies and clients try the next node. */
 final class ConnectionGateTest extends WebServers {
@@ -48,7 +49,8 @@ final class ConnectionGateTest extends WebServers {
                         .getResponse()
                         .statusCode());
         assertEquals(503, boshStatus("sid='of-another-node'"));
-        assertFalse(servers.get(0).adopt(new EmbeddedChannel(), clients(0)), "on the shared port");
+        assertFalse(
+                servers.get(0).adopt(new EmbeddedChannel(), ConnectionPeer.direct(clients(0))), "on the shared port");
     }
 
     private void assertAccepts() throws Exception {

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.trestle.net.admission.BusyGate;
 import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.peer.ConnectionPeer;
 
 /** On each transport, a client is refused with a retryable error while the queue is full, and logs in once it has had its turn. */
 final class OverloadRefusalTest extends WebServers {
@@ -86,14 +87,14 @@ final class OverloadRefusalTest extends WebServers {
         first.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
         busy.fill(loops.next());
         InetSocketAddress address = new InetSocketAddress("127.0.0.1", 1);
-        assertTrue(busy.gate.refuses(address, false));
+        assertTrue(busy.gate.refuses(ConnectionPeer.direct(address), false));
 
         first.abort();
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (busy.gate.refuses(address, false)) {
+        while (busy.gate.refuses(ConnectionPeer.direct(address), false)) {
             assertTrue(System.nanoTime() < deadline, "the address is not preferred");
             loops.next().submit(() -> {}).get();
         }
-        assertTrue(busy.gate.refuses(new InetSocketAddress("127.0.0.9", 1), false));
+        assertTrue(busy.gate.refuses(ConnectionPeer.direct(new InetSocketAddress("127.0.0.9", 1)), false));
     }
 }

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.web.BoshRoute;
@@ -50,7 +51,7 @@ abstract class WebServers extends RealServers {
                             loops,
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                             new SharedPort.Settings(
-                                    List.of(httpServer), "the port", SharedPort.Proxies.NONE, SharedLimits.DEFAULT))
+                                    List.of(httpServer), "the port", ProxyProtocol.none(), SharedLimits.DEFAULT))
                     .toCompletableFuture()
                     .get(90, TimeUnit.SECONDS));
         }

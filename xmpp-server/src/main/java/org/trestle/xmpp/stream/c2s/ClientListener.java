@@ -11,6 +11,7 @@ import org.trestle.net.TlsOrPlain;
 import org.trestle.net.Transports;
 import org.trestle.net.admission.Handshake;
 import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
@@ -55,6 +56,11 @@ public final class ClientListener {
                     TlsHandlerFactory tls,
                     StreamCounters counters) {
                 return pipeline(connection, ticket, tls, counters, settings, host);
+            }
+
+            @Override
+            public ProxyProtocol proxies() {
+                return settings.proxies();
             }
 
             @Override

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.stream.c2s;
 
-import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslStep;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.StreamCore;
@@ -65,8 +65,8 @@ final class ClientNegotiation {
 
     /** Only a client on this host may omit TLS. A load balancer on loopback can relay clients from anywhere. */
     boolean tlsRequired() {
-        InetAddress address = stream.peer().getAddress();
-        return settings.tlsRequired() || (address != null && !address.isLoopbackAddress());
+        ConnectionPeer peer = stream.connectionPeer();
+        return settings.tlsRequired() || !(peer.isLocal() || peer.client().isUnresolved());
     }
 
     /** Whether the client has yet to authenticate, and the connection is secure enough for that. */

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream.c2s;
 
 import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.StreamLimits;
 
 /**
@@ -9,9 +10,16 @@ import org.trestle.xmpp.stream.StreamLimits;
  * @param tlsRequired whether a client must use TLS before it authenticates; false only for loopback and tests
  * @param saslAttempts the number of failed authentications after which a connection is closed (RFC 6120 6.4.5)
  * @param gate admits the handshakes of all ports of the node
+ * @param proxies the load balancers that send a PROXY protocol header to the client port
  */
-public record ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
+public record ClientSettings(
+        boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate, ProxyProtocol proxies) {
     public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
+
+    /** Accepts no PROXY protocol header. */
+    public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
+        this(tlsRequired, saslAttempts, limits, gate, ProxyProtocol.none());
+    }
 
     /** Admits every handshake at once. */
     public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {

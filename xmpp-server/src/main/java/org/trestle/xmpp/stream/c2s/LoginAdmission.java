@@ -45,7 +45,7 @@ final class LoginAdmission {
 
     /** Requests a slot. The stage completes on the stream's loop, with false if the stream is refused. */
     CompletionStage<Boolean> request(StreamCore stream, boolean tlsCompleted) {
-        Handshake requested = gate.begin(stream.peer(), stream.loop(), tlsCompleted);
+        Handshake requested = gate.begin(stream.connectionPeer(), stream.loop(), tlsCompleted);
         handshake = requested;
         if (!requested.admitted().isDone()) {
             ticket.progress();

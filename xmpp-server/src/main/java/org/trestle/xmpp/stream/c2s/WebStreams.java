@@ -77,10 +77,10 @@ public final class WebStreams {
         Handshake tls = Handshake.detachFrom(channel);
         if (tls != null) {
             channel.closeFuture().addListener(closed -> tls.finish());
-        } else if (settings.gate().refuses(client.address(), client.isSecured())) {
+        } else if (settings.gate().refuses(client.peer(), client.isSecured())) {
             return null;
         }
-        Admission.Ticket ticket = accepting ? endpoint.admit(client.address(), channel::close) : null;
+        Admission.Ticket ticket = accepting ? endpoint.admit(client.peer(), channel::close) : null;
         if (ticket == null) {
             return null;
         }
@@ -128,11 +128,11 @@ public final class WebStreams {
 
     /** Creates a BOSH session, or returns null if a limit is reached. */
     private @Nullable BoshTransport begin(BoshBody first, WebClient client) {
-        if (settings.gate().refuses(client.address(), client.isSecured())) {
+        if (settings.gate().refuses(client.peer(), client.isSecured())) {
             return null;
         }
         String sid = StreamXml.newId();
-        Admission.Ticket ticket = endpoint.admit(client.address(), () -> displace(sid));
+        Admission.Ticket ticket = endpoint.admit(client.peer(), () -> displace(sid));
         if (ticket == null) {
             return null;
         }

@@ -8,6 +8,8 @@ import java.util.function.Supplier;
 import org.trestle.net.Admission;
 import org.trestle.net.TlsOrPlain;
 import org.trestle.net.Transports;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamError;
@@ -45,7 +47,21 @@ public final class ComponentListener {
     }
 
     public static StreamServer.Connections connections(ComponentSettings settings, ComponentHost host) {
-        return (connection, ticket, tls, counters) -> pipeline(connection, ticket, tls, counters, settings, host);
+        return new StreamServer.Connections() {
+            @Override
+            public StreamCore open(
+                    StreamServer.Connection connection,
+                    Admission.Ticket ticket,
+                    TlsHandlerFactory tls,
+                    StreamCounters counters) {
+                return pipeline(connection, ticket, tls, counters, settings, host);
+            }
+
+            @Override
+            public ProxyProtocol proxies() {
+                return settings.proxies();
+            }
+        };
     }
 
     private static StreamCore pipeline(
@@ -55,7 +71,7 @@ public final class ComponentListener {
             StreamCounters counters,
             ComponentSettings settings,
             ComponentHost host) {
-        InetSocketAddress peer = connection.peer();
+        ConnectionPeer peer = connection.peer();
         TcpTransport handler = new TcpTransport(
                 peer,
                 settings.limits(),
@@ -71,7 +87,7 @@ public final class ComponentListener {
                     if (!settings.allowsPlainFrom(peer)) {
                         host.logins()
                                 .refused(
-                                        peer,
+                                        peer.client(),
                                         null,
                                         "tls-required",
                                         "a component connected without TLS, which trestle.components.plain-networks does not "

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.stream.component;
 
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.stream.StreamLimits;
 
@@ -10,18 +10,23 @@ import org.trestle.xmpp.stream.StreamLimits;
  * The settings for component streams.
  *
  * @param plainFrom the networks, in addition to loopback, from which a component may connect without TLS
+ * @param proxies the load balancers that send a PROXY protocol header to the component port
  */
-public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits) {
+public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits, ProxyProtocol proxies) {
     public static final ComponentSettings DEFAULT = new ComponentSettings(List.of(), StreamLimits.DEFAULT);
 
     public ComponentSettings {
         plainFrom = List.copyOf(plainFrom);
     }
 
+    /** Accepts no PROXY protocol header. */
+    public ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits) {
+        this(plainFrom, limits, ProxyProtocol.none());
+    }
+
     /** Whether this peer may connect without TLS. */
-    boolean allowsPlainFrom(InetSocketAddress peer) {
-        InetAddress address = peer.getAddress();
-        return address != null
-                && (address.isLoopbackAddress() || plainFrom.stream().anyMatch(network -> network.contains(address)));
+    boolean allowsPlainFrom(ConnectionPeer peer) {
+        return peer.isLocal()
+                || peer.isIn(address -> plainFrom.stream().anyMatch(network -> network.contains(address)));
     }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.auth.scram.ChannelBindings;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stream.TransportSecurity;
 import org.trestle.xmpp.stream.WebQuery;
 
@@ -12,16 +13,16 @@ import org.trestle.xmpp.stream.WebQuery;
  * A client that connects over HTTP. Channel binding is unavailable, because a proxy may terminate TLS and browsers do
  * not expose the binding data to scripts.
  *
- * @param address the client's address, as reported by a trusted proxy if there is one
+ * @param peer the client, as reported by a trusted proxy if there is one
  * @param isSecured whether the client uses HTTPS
  * @param host the requested host and optional port, as in a URL
  * @param query the query parameters of the URL
  */
-public record WebClient(InetSocketAddress address, boolean isSecured, String host, WebQuery query)
+public record WebClient(ConnectionPeer peer, boolean isSecured, String host, WebQuery query)
         implements TransportSecurity {
 
     public WebClient(InetSocketAddress address, boolean isSecured, String host) {
-        this(address, isSecured, host, WebQuery.NONE);
+        this(ConnectionPeer.direct(address), isSecured, host, WebQuery.NONE);
     }
 
     @Override
@@ -32,7 +33,12 @@ public record WebClient(InetSocketAddress address, boolean isSecured, String hos
     @Override
     public SaslChannel sasl(boolean plainAllowed) {
         return new SaslChannel(
-                isSecured, plainAllowed, ChannelBindings.NONE, List.of(), address.getAddress(), query.token());
+                isSecured,
+                plainAllowed,
+                ChannelBindings.NONE,
+                List.of(),
+                peer.client().getAddress(),
+                query.token());
     }
 
     @Override

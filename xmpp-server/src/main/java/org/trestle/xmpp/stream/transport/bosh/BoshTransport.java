@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferListener;
 import org.trestle.xmpp.stream.Protocol;
@@ -439,8 +439,8 @@ public final class BoshTransport implements StreamTransport {
     }
 
     @Override
-    public InetSocketAddress peer() {
-        return client.address();
+    public ConnectionPeer peer() {
+        return client.peer();
     }
 
     @Override

@@ -77,7 +77,7 @@ final class ChannelSecurity implements TransportSecurity {
     /** Must not be called during a TLS handshake. */
     @Override
     public SaslChannel sasl(boolean plainAllowed) {
-        InetAddress peer = connection.peer().getAddress();
+        InetAddress peer = connection.peer().client().getAddress();
         SslHandler tls = tls();
         if (tls == null) {
             return new SaslChannel(false, plainAllowed, ChannelBindings.NONE, List.of(), peer);

@@ -8,11 +8,12 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.TlsRefusal;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamXml;
@@ -31,6 +32,7 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     private static final int MAX_FIRST_BYTES = 4096;
 
     private final HandshakeGate gate;
+    private final ProxyProtocol proxies;
     private final ByteBuffer input = ByteBuffer.allocateDirect(MAX_FIRST_BYTES);
     private final ByteBuffer stream = ByteBuffer.allocateDirect(STREAM.length).put(STREAM);
     private final ByteBuffer alert;
@@ -43,7 +45,8 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
 
     private int passedBefore;
 
-    EarlyRefusal(HandshakeGate gate) {
+    EarlyRefusal(HandshakeGate gate, ProxyProtocol proxies) {
+        this.proxies = proxies;
         this.gate = gate;
         ByteBuf bytes = TlsRefusal.alert();
         this.alert = ByteBuffer.allocateDirect(bytes.readableBytes()).put(bytes.nioBuffer());
@@ -56,14 +59,17 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
-        if (accepted instanceof UnixChannel client
-                && client.remoteAddress() instanceof InetSocketAddress peer
-                && gate.refuses(peer, false, passed + passedBefore)) {
+        if (accepted instanceof UnixChannel client && isOverLimit(ConnectionPeer.of(client))) {
             refuse(client, client.fd());
         } else {
             passed++;
             context.fireChannelRead(accepted);
         }
+    }
+
+    /** The client of a load balancer is not known yet, so its stream decides later. */
+    private boolean isOverLimit(ConnectionPeer peer) {
+        return !proxies.isProxy(peer) && gate.refuses(peer, false, passed + passedBefore);
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.AcceptGuard;
@@ -21,6 +22,9 @@ import org.trestle.net.SwitchableListener;
 import org.trestle.net.Transports;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.net.peer.ProxyProtocolHandler;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamEndpoint;
@@ -39,6 +43,9 @@ public final class StreamServer {
     public interface Connections {
         StreamCore open(Connection connection, Admission.Ticket ticket, TlsHandlerFactory tls, StreamCounters counters);
 
+        /** Returns the load balancers that send a PROXY protocol header to this port. */
+        ProxyProtocol proxies();
+
         /** The gate of client streams; null for call bridges, whose port is reserved for them. */
         default @Nullable HandshakeGate gate() {
             return null;
@@ -48,10 +55,10 @@ public final class StreamServer {
     /**
      * A connection that awaits admission.
      *
-     * @param peer the peer's address, as reported by a trusted proxy if there is one
+     * @param peer the peer, as reported by a trusted proxy if there is one
      * @param protocolDetected whether another port has already detected the protocol and set up TLS, if any
      */
-    public record Connection(Channel channel, InetSocketAddress peer, boolean protocolDetected) {}
+    public record Connection(Channel channel, ConnectionPeer peer, boolean protocolDetected) {}
 
     private final @Nullable SwitchableListener socket;
     private final Initializer initializer;
@@ -89,7 +96,7 @@ public final class StreamServer {
                         listening.pipeline().addLast(new AcceptGuard(initializer.endpoint.arrivals()));
                         HandshakeGate gate = connections.gate();
                         if (gate != null) {
-                            listening.pipeline().addLast(new EarlyRefusal(gate));
+                            listening.pipeline().addLast(new EarlyRefusal(gate, connections.proxies()));
                         }
                     }
                 })
@@ -124,7 +131,31 @@ public final class StreamServer {
 
         @Override
         protected void initChannel(Channel channel) {
-            enter(new Connection(channel, internet(channel.remoteAddress()), false));
+            ConnectionPeer socket = ConnectionPeer.of(channel);
+            if (connections.proxies().isProxy(socket)) {
+                awaitHeader(channel, socket);
+            } else {
+                // The handler only rejects a header, so that the log explains why a load balancer does not work.
+                channel.pipeline().addLast(proxyHandler(socket, same -> {}));
+                enter(new Connection(channel, socket, false));
+            }
+        }
+
+        private void awaitHeader(Channel channel, ConnectionPeer balancer) {
+            Admission.Ticket ticket = endpoint.admitProxy(balancer, channel::close);
+            if (ticket == null) {
+                channel.close();
+                return;
+            }
+            channel.closeFuture().addListener(closed -> ticket.release());
+            channel.pipeline().addLast(proxyHandler(balancer, client -> {
+                ticket.release();
+                enter(new Connection(channel, client, false));
+            }));
+        }
+
+        private ProxyProtocolHandler proxyHandler(ConnectionPeer socket, Consumer<ConnectionPeer> onIdentified) {
+            return new ProxyProtocolHandler(connections.proxies(), socket, limits.tlsHandshake(), onIdentified);
         }
 
         private void enter(Connection connection) {
@@ -177,9 +208,9 @@ public final class StreamServer {
      * connection's event loop. The pipeline may contain only the TLS handler and a handler that replays the bytes
      * already read.
      *
-     * @param peer the peer's address, as reported by a trusted proxy if there is one
+     * @param peer the peer, as reported by a trusted proxy if there is one
      */
-    public void adopt(Channel channel, InetSocketAddress peer) {
+    public void adopt(Channel channel, ConnectionPeer peer) {
         if (channel.isActive()) { // A closed channel would never report its end to the stream.
             channel.config().setWriteBufferWaterMark(initializer.limits.waterMark());
             initializer.enter(new Connection(channel, peer, true));

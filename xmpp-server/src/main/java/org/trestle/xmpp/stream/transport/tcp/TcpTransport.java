@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
 import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferListener;
 import org.trestle.xmpp.stream.LoginListener;
@@ -44,7 +45,7 @@ import org.trestle.xmpp.xml.XmlLimits;
 public final class TcpTransport extends ChannelInboundHandlerAdapter implements StreamTransport {
     private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
 
-    private final InetSocketAddress peer;
+    private final ConnectionPeer peer;
     private final StreamLimits limits;
     private final StreamCounters counters;
     private final Admission.Ticket ticket;
@@ -60,7 +61,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     private XmlLimits xmlLimits;
 
     public TcpTransport(
-            InetSocketAddress peer,
+            ConnectionPeer peer,
             StreamLimits limits,
             StreamCounters counters,
             Admission.Ticket ticket,
@@ -157,7 +158,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
             counters.count(Event.TLS_FAILED);
             LOG.debug("TLS handshake failed: peer={} why={}", peer, why);
             logins.refused(
-                    peer,
+                    peer.client(),
                     null,
                     "tls-failed",
                     why == null
@@ -189,7 +190,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
-    public InetSocketAddress peer() {
+    public ConnectionPeer peer() {
         return peer;
     }
 

@@ -11,7 +11,6 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -22,6 +21,7 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.http.WebSocketMessages;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferListener;
 import org.trestle.xmpp.stream.Protocol;
@@ -168,7 +168,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (cause instanceof IOException || cause instanceof DecoderException) {
-            LOG.debug("connection lost: peer={} why={}", client.address(), cause.getMessage());
+            LOG.debug("connection lost: peer={} why={}", client.peer(), cause.getMessage());
             context.close();
         } else {
             stream.failed(cause);
@@ -201,7 +201,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     private void dropIfNotReading() {
         if (output.waiting() > limits.maxWaiting()) {
             endpoint.counters().count(Event.SLOW_PEER_DROPPED);
-            LOG.debug("disconnecting a peer that does not read its output: peer={}", client.address());
+            LOG.debug("disconnecting a peer that does not read its output: peer={}", client.peer());
             abort();
         }
     }
@@ -269,8 +269,8 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     }
 
     @Override
-    public InetSocketAddress peer() {
-        return client.address();
+    public ConnectionPeer peer() {
+        return client.peer();
     }
 
     @Override

@@ -1,0 +1,40 @@
+package org.trestle.net.peer;
+
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.trestle.auth.attempts.AddressKey;
+
+/** Limits a log message that peers can trigger to one line a minute for each address, and to a few addresses. Thread-safe. */
+public final class PeerLogLimiter {
+    static final Duration INTERVAL = Duration.ofMinutes(1);
+    static final int MAX_ADDRESSES_PER_INTERVAL = 20;
+
+    private final LongSupplier nanos;
+
+    /** When each address was logged, oldest first. */
+    private final Map<String, Long> logged = new LinkedHashMap<>();
+
+    public PeerLogLimiter() {
+        this(System::nanoTime);
+    }
+
+    PeerLogLimiter(LongSupplier nanos) {
+        this.nanos = nanos;
+    }
+
+    /** Returns whether a line about this peer may be logged now, and if so, counts it. */
+    public boolean allows(ConnectionPeer peer) {
+        String address = AddressKey.of(peer.client());
+        synchronized (logged) {
+            long now = nanos.getAsLong();
+            Iterator<Long> oldest = logged.values().iterator();
+            while (oldest.hasNext() && now - oldest.next() >= INTERVAL.toNanos()) {
+                oldest.remove();
+            }
+            return logged.size() < MAX_ADDRESSES_PER_INTERVAL && logged.putIfAbsent(address, now) == null;
+        }
+    }
+}

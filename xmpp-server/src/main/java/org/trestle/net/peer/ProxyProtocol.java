@@ -1,0 +1,118 @@
+package org.trestle.net.peer;
+
+import io.netty.buffer.ByteBuf;
+import java.net.InetAddress;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.turn.net.ProxyHeader;
+import org.trestle.turn.stun.TransportAddress;
+
+/**
+ * Decides which peers of a port send a PROXY protocol header (version 1 or 2), reads it, and logs every mismatch between the
+ * configuration and what a peer sends. Thread-safe.
+ */
+public final class ProxyProtocol {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyProtocol.class);
+
+    private final String option;
+    private final Predicate<InetAddress> required;
+    private final Predicate<InetAddress> optional;
+    private final PeerLogLimiter proxyWarnings = new PeerLogLimiter();
+
+    /** Anybody can trigger these warnings, so they must not use up the limit of those about configured proxies. */
+    private final PeerLogLimiter untrustedWarnings = new PeerLogLimiter();
+
+    /** The result of reading the first bytes of a connection. */
+    public sealed interface Result {}
+
+    /** More bytes are needed. */
+    public record Incomplete() implements Result {}
+
+    /** The connection must be closed. The reason has been logged. */
+    public record Rejected() implements Result {}
+
+    /** The header, if there was one, has been consumed, and the remaining bytes are from this peer. */
+    public record Identified(ConnectionPeer peer) implements Result {}
+
+    /**
+     * @param option the option that lists the required networks, for log messages
+     * @param required the peers whose connections must begin with a header
+     * @param optional the peers whose connections may begin with a header
+     */
+    public ProxyProtocol(String option, Predicate<InetAddress> required, Predicate<InetAddress> optional) {
+        this.option = option;
+        this.required = required;
+        this.optional = optional;
+    }
+
+    /** Returns the rules of a port that accepts a header from nobody. */
+    public static ProxyProtocol none() {
+        return new ProxyProtocol("trestle.proxy-protocol", address -> false, address -> false);
+    }
+
+    /** Whether this peer is a configured proxy, whose connections carry many clients and so have no limit per address. */
+    public boolean isProxy(ConnectionPeer peer) {
+        return peer.path() == ConnectionPeer.Path.DIRECT && peer.isIn(required.or(optional));
+    }
+
+    /** Interprets the first bytes from the peer of a socket. */
+    public Result read(ByteBuf in, ConnectionPeer socket) {
+        ProxyHeader header = ProxyHeader.read(in);
+        if (header == null) {
+            return new Incomplete();
+        }
+        if (!ProxyHeader.hasSignature(in)) {
+            return socket.isIn(required)
+                    ? reject(
+                            socket,
+                            "it did not begin with a PROXY protocol header; enable the PROXY protocol on the load"
+                                    + " balancer, also for health checks, or remove the address from " + option)
+                    : new Identified(socket);
+        }
+        if (!isProxy(socket)) {
+            return reject(
+                    socket,
+                    "it began with a PROXY protocol header, but the address is not trusted to send one; if this is"
+                            + " your load balancer, add it to " + option);
+        }
+        if (header.isInvalid()) {
+            return reject(
+                    socket,
+                    "its PROXY protocol header is malformed or too long; configure the load balancer for version 1"
+                            + " or 2, with at most 1 KiB of additional fields");
+        }
+        in.skipBytes(header.length());
+        return new Identified(header.relayed() ? relayedClient(header, socket) : socket.asProxy());
+    }
+
+    private static ConnectionPeer relayedClient(ProxyHeader header, ConnectionPeer balancer) {
+        TransportAddress source = header.source();
+        TransportAddress destination = header.destination();
+        return balancer.reporting(
+                source == null ? ConnectionPeer.UNKNOWN : source.socketAddress(),
+                destination == null ? balancer.server() : destination.socketAddress(),
+                header.clientTls() ? ConnectionPeer.Path.TLS_BALANCER : ConnectionPeer.Path.BALANCER);
+    }
+
+    /** Logs that a peer that must send a header has not completed one in time. */
+    public void timedOut(ConnectionPeer socket) {
+        if (socket.isIn(required)) {
+            reject(
+                    socket,
+                    "no PROXY protocol header arrived in time; enable the PROXY protocol on the load balancer, or"
+                            + " remove the address from " + option);
+        }
+    }
+
+    private Rejected reject(ConnectionPeer socket, String reason) {
+        if ((isProxy(socket) ? proxyWarnings : untrustedWarnings).allows(socket)) {
+            LOG.warn(
+                    "closed a connection from {} to port {}: {}",
+                    socket,
+                    socket.server().getPort(),
+                    reason);
+        }
+        return new Rejected();
+    }
+}
