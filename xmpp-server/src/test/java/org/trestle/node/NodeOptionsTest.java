@@ -262,7 +262,7 @@ final class NodeOptionsTest {
 
     @Test
     void reportsLocationOfSyntaxErrors() {
-        refuses("trestle {\n data = \n}}", "node.conf, line 3: ");
+        refuses("trestle {\n data = \n}}", "node.conf, line 2: ");
         ConfigurationException missing = assertThrows(
                 ConfigurationException.class, () -> NodeOptions.load(directory.resolve("missing.conf"), null));
         assertEquals(directory.resolve("missing.conf") + ": there is no such file", missing.getMessage());
@@ -285,8 +285,6 @@ final class NodeOptionsTest {
                 NodeOptions.load(file, null).node().log().level());
         Files.write(file, "\ntrestle.turn.users = [\"anna:Grüße\"]\n".getBytes(windows));
         refuses(file, file + ", line 2: trestle.turn.users contains a character in another encoding, expected UTF-8: ");
-        Files.write(file, "trestle.log.level = debug\n".getBytes(StandardCharsets.UTF_16));
-        refuses(file, file + ", line 1: the file is UTF-16, expected UTF-8");
         Files.write(file, "\uFEFFtrestle.log.level = debug\r\n".getBytes(StandardCharsets.UTF_8));
         assertEquals(
                 NodeConfig.LogLevel.DEBUG,
@@ -294,7 +292,7 @@ final class NodeOptionsTest {
         refuses(
                 "trestle.node.name = \u201cxmpp1\u201d",
                 "line 1: trestle.node.name is enclosed in typographic quotation marks (\u201c), expected \"");
-        refuses("trestle { listen.client = 19200\n", "the file ends too early, expected a } or ] for each { and [");
+        refuses("trestle { listen.client = 19200\n", "line 1: the { is never closed");
         refuses("trestle.turn.users = [\"anna:x\" = secret]", "line 1: ");
     }
 

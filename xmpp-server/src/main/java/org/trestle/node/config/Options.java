@@ -88,7 +88,7 @@ public final class Options {
     }
 
     public @Nullable String textOrNull(String name) throws ConfigurationException {
-        return value(name).valueType() == ConfigValueType.NULL ? null : text(name);
+        return isNull(name) ? null : text(name);
     }
 
     /** Returns a path. A relative path is resolved against the directory of the file that sets it. */
@@ -103,7 +103,7 @@ public final class Options {
     }
 
     public @Nullable Path pathOrNull(String name) throws ConfigurationException {
-        return value(name).valueType() == ConfigValueType.NULL ? null : path(name);
+        return isNull(name) ? null : path(name);
     }
 
     public int port(String name) throws ConfigurationException {
@@ -111,9 +111,7 @@ public final class Options {
     }
 
     public int portOr(String name, int other) throws ConfigurationException {
-        return value(name).valueType() == ConfigValueType.NULL
-                ? other
-                : number(name, "a port, 1 to 65535, or null", 1, 65535);
+        return isNull(name) ? other : number(name, "a port, 1 to 65535, or null", 1, 65535);
     }
 
     public int count(String name, int min, int max) throws ConfigurationException {
@@ -122,7 +120,7 @@ public final class Options {
 
     public int bytes(String name, int min, int max) throws ConfigurationException {
         String expected = "a size, " + min + " to " + max + " bytes, such as 64 KiB";
-        long bytes = read(name, expected, () -> config.getBytes(name));
+        long bytes = read(name, expected, () -> ValueSpelling.bytes(config.getString(name)));
         if (bytes < min || bytes > max) {
             throw invalid(name, value(name), expected);
         }
@@ -136,7 +134,7 @@ public final class Options {
         if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
             throw invalid(name, value(name), expected);
         }
-        Duration duration = read(name, expected, () -> config.getDuration(name));
+        Duration duration = read(name, expected, () -> ValueSpelling.duration(config.getString(name)));
         if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
             throw invalid(name, value(name), expected);
         }
@@ -146,7 +144,7 @@ public final class Options {
     /** Returns a number of bytes, which may be 0. */
     public long size(String name, long max) throws ConfigurationException {
         String expected = "a size, 0 to " + max + " bytes, such as 512 KiB";
-        long bytes = read(name, expected, () -> config.getBytes(name));
+        long bytes = read(name, expected, () -> ValueSpelling.bytes(config.getString(name)));
         if (bytes < 0 || bytes > max) {
             throw invalid(name, value(name), expected);
         }
@@ -166,7 +164,7 @@ public final class Options {
     }
 
     public boolean flag(String name) throws ConfigurationException {
-        return read(name, "true or false", () -> config.getBoolean(name));
+        return read(name, "true or false", () -> ValueSpelling.flag(config.getString(name)));
     }
 
     public <E extends Enum<E>> E choice(String name, Class<E> type) throws ConfigurationException {
@@ -194,6 +192,10 @@ public final class Options {
 
     private int number(String name, String expected, int min, int max) throws ConfigurationException {
         double exact = read(name, expected, () -> config.getDouble(name));
+        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) { // 10.000 would be read as 10.
+            throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
+                    + ", expected " + expected + ", without a thousands separator");
+        }
         int number = (int) exact;
         if (number != exact || number < min || number > max) {
             throw invalid(name, value(name), expected);
@@ -207,6 +209,12 @@ public final class Options {
         } catch (ConfigException | IllegalArgumentException unreadable) {
             throw invalid(name, value(name), expected);
         }
+    }
+
+    /** HOCON reads NULL and Null as text, which would silently become a file or host name. */
+    private boolean isNull(String name) {
+        return value(name).valueType() == ConfigValueType.NULL
+                || (value(name).unwrapped() instanceof String text && text.equalsIgnoreCase("null"));
     }
 
     private ConfigValue value(String name) {

@@ -1,0 +1,343 @@
+package org.trestle.node.config;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the first mistake in a HOCON text and describes it in plain words. The HOCON library decides what is valid, but
+ * it reports a mistake where its parser gave up, which is often a later line, and it quotes tokens that may be secrets.
+ * This class quotes single punctuation characters only.
+ */
+final class HoconSyntaxCheck {
+    static final String TYPOGRAPHIC_QUOTES = "\u201c\u201d\u201e\u201f\u2018\u2019\u201a\u00ab\u00bb";
+
+    /** The characters that end an unquoted string. */
+    private static final String RESERVED = "$\"{}[]:=,+#`^?!@*&\\";
+
+    private static final Pattern NUMBER_OR_FLAG = Pattern.compile("(?i)-?\\d+|true|false|null");
+    private static final Pattern ESCAPE = Pattern.compile("\\\\([\"\\\\/bfnrt]|u\\p{XDigit}{4})");
+    private static final Pattern SUBSTITUTION =
+            Pattern.compile("\\$\\{\\??(\".*|[^.?$\\[\\]{:=,#\\\\][^$\\[\\]{:=,#\\\\]*(\\[])?(?<!\\.))}");
+    private static final Pattern INCLUDE = Pattern.compile("include\\s+(\"|[a-z]+\\()");
+    private static final int MAX_DEPTH = 64;
+    private static final char END = '\0';
+
+    /** A mistake, on a line that is counted from 1. */
+    static final class Mistake extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        final int line;
+
+        /** Whether the mistake counts even if the text is valid HOCON, because a value would be misread. */
+        final boolean changesValue;
+
+        private Mistake(int line, String description, boolean changesValue) {
+            super(description, null, false, false);
+            this.line = line;
+            this.changesValue = changesValue;
+        }
+    }
+
+    private final String text;
+    private int at;
+    private int depth;
+
+    /** The first { whose } is indented less than its own line, and so probably belongs to an outer section; or -1. */
+    private int misalignedBrace = -1;
+
+    private HoconSyntaxCheck(String text) {
+        this.text = text;
+    }
+
+    /** @param text has only line feeds as line ends, and no NUL */
+    static @Nullable Mistake firstMistake(String text) {
+        try {
+            new HoconSyntaxCheck(text).file();
+            return null;
+        } catch (Mistake mistake) {
+            return mistake;
+        }
+    }
+
+    private void file() throws Mistake {
+        skipLines();
+        if (peek() == '{') {
+            section(at++);
+            skipLines();
+            if (peek() != END) {
+                throw mistake(at, "there is text after the } that ends the configuration");
+            }
+        } else {
+            section(-1);
+        }
+    }
+
+    /** @param open the position of the section's {, or -1 at the top level */
+    private void section(int open) throws Mistake {
+        for (skipLines(); peek() != '}'; skipLines()) {
+            if (peek() == END) {
+                if (open < 0) {
+                    return;
+                }
+                throw mistake(
+                        misalignedBrace >= 0 ? misalignedBrace : open, "the { is never closed; add the missing }");
+            }
+            option();
+            skipLines();
+            at += peek() == ',' ? 1 : 0;
+        }
+        if (open < 0) {
+            throw mistake(at, "the } closes no section; remove it, or add the missing { above it");
+        }
+        if (misalignedBrace < 0 && indentation(at) < indentation(open)) {
+            misalignedBrace = open;
+        }
+        at++;
+    }
+
+    private void option() throws Mistake {
+        int start = at;
+        if (INCLUDE.matcher(text).region(at, text.length()).lookingAt()) {
+            at += "include".length();
+            value(start, -1);
+            return;
+        }
+        name();
+        skipLines();
+        if (peek() == '=' || peek() == ':' || text.startsWith("+=", at)) {
+            at += peek() == '+' ? 2 : 1;
+            skipLines();
+        } else if (peek() != '{') {
+            throw mistake(start, "expected name = value, but there is no = after the name");
+        }
+        if (endsValue()) {
+            throw noValue(start);
+        }
+        value(start, -1);
+    }
+
+    private void name() throws Mistake {
+        int start = at;
+        if (peek() == ';' || text.startsWith("/*", at) || text.startsWith("--", at) || text.startsWith("<!--", at)) {
+            throw mistake(at, "a comment must start with #");
+        }
+        if (peek() == '[') {
+            throw mistake(at, "a section is written as name { … }, not as [name]");
+        }
+        if (text.startsWith("```", at)) {
+            throw mistake(at, "the ``` of a Markdown code block does not belong in the file; remove this line");
+        }
+        if (peek() != '"' && !isUnquoted()) {
+            throw mistake(at, "expected the name of an option, but found " + peek());
+        }
+        while (peek() == '"' || isUnquoted()) {
+            if (peek() == '"') {
+                quoted();
+            } else {
+                at++;
+            }
+        }
+        String name = text.substring(start, at).strip();
+        if (name.startsWith(".") || name.endsWith(".") || (name.contains("..") && !name.contains("\""))) {
+            throw mistake(start, "the name of the option has a dot too many");
+        }
+    }
+
+    /**
+     * @param option the position of the option's name
+     * @param list the position of the [ if the value is an item of a list, and otherwise -1
+     */
+    private void value(int option, int list) throws Mistake {
+        int start = at;
+        char kind = END; // Only parts of one kind can be concatenated: texts, lists or sections.
+        int mixedAt = -1;
+        if (++depth > MAX_DEPTH) {
+            throw new Mistake(line(at), "sections and lists are nested too deeply", true);
+        }
+        while (!endsValue()) {
+            int word = at;
+            if (peek() == '"') {
+                quoted();
+            } else if (text.startsWith("${", at)) {
+                at = text.indexOf('}', at) + 1;
+                if (at == 0 || line(at - 1) != line(word)) {
+                    throw mistake(word, "the ${ is never closed; add the missing }");
+                }
+                if (!SUBSTITUTION.matcher(text.substring(word, at)).matches()) {
+                    throw mistake(word, "${…} must contain the name of an environment variable or of another option");
+                }
+            } else if (peek() == '{') {
+                section(at++);
+            } else if (peek() == '[') {
+                list(option, at++);
+            } else if (isUnquoted()) {
+                while (isUnquoted()) {
+                    at++;
+                }
+                checkUnquoted(word);
+            } else {
+                throw reservedCharacter(option, list, start);
+            }
+            char first = text.charAt(word);
+            if (first != '$' && !text.substring(word, at).chars().allMatch(each -> isBlank((char) each))) {
+                char partKind = first == '{' || first == '[' ? first : '"';
+                mixedAt = mixedAt < 0 && kind != END && kind != partKind ? word : mixedAt;
+                kind = partKind;
+            }
+        }
+        if (mixedAt >= 0) {
+            throw mistake(
+                    mixedAt,
+                    "the value joins a list or section with other text; put each option on its own line, or enclose "
+                            + "the value in double quotes");
+        }
+        depth--;
+    }
+
+    private Mistake reservedCharacter(int option, int list, int value) {
+        if (TYPOGRAPHIC_QUOTES.indexOf(text.charAt(value)) >= 0 || text.charAt(value) == '\'') {
+            return wrongQuote(value);
+        }
+        boolean assignment = peek() == '=' || (peek() == ':' && list < 0);
+        if (assignment && line(value) > line(option)) {
+            return list < 0 ? noValue(option) : unclosedList(list);
+        }
+        return mistake(
+                at,
+                "the value contains " + peek() + ", so it must be enclosed in double quotes"
+                        + (peek() == '=' ? "; if these are two options, put each on its own line" : ""));
+    }
+
+    /** Refuses an unquoted value that would be cut off or extended without notice. */
+    private void checkUnquoted(int start) throws Mistake {
+        String word = text.substring(start, at);
+        int after = at + (peek() == '#' ? 1 : 2);
+        if (startsComment()
+                && !isBlank(text.charAt(at - 1))
+                && after < text.length()
+                && !isBlank(text.charAt(after))
+                && !NUMBER_OR_FLAG.matcher(word).matches()) {
+            throw new Mistake(
+                    line(at),
+                    text.substring(at, after) + " starts a comment and would cut the value off; enclose the value in "
+                            + "double quotes, or put a space before the comment",
+                    true);
+        }
+        if (endsValue() && word.strip().endsWith(";")) {
+            throw new Mistake(
+                    line(at), "the line ends with a semicolon, which would be part of the value; remove it", true);
+        }
+    }
+
+    private void list(int option, int open) throws Mistake {
+        for (skipLines(); peek() != ']'; skipLines()) {
+            if (peek() == END || peek() == '}') {
+                throw unclosedList(open);
+            }
+            if (peek() == ',') {
+                throw mistake(at, "the list has a comma too many");
+            }
+            value(option, open);
+            skipLines();
+            at += peek() == ',' ? 1 : 0;
+        }
+        at++;
+    }
+
+    private void quoted() throws Mistake {
+        int start = at;
+        if (text.startsWith("\"\"\"", at)) {
+            at = text.indexOf("\"\"\"", start + 3);
+            if (at < 0) {
+                throw mistake(start, "the \"\"\" is never closed; add \"\"\" at the end of the text");
+            }
+            while (peek() == '"') {
+                at++;
+            }
+            return;
+        }
+        for (at++; peek() != '"'; at += peek() == '\\' ? 2 : 1) {
+            if (peek() == '\n' || peek() == END) {
+                for (int i = lineStart(start); i < at; i++) {
+                    if (TYPOGRAPHIC_QUOTES.indexOf(text.charAt(i)) >= 0) {
+                        throw wrongQuote(i);
+                    }
+                }
+                throw mistake(start, "a quotation mark is never closed; add the missing \"");
+            }
+            if (peek() == '\\'
+                    && !ESCAPE.matcher(text).region(at, text.length()).lookingAt()) {
+                throw mistake(at, "a backslash within quotes must be written twice, as \\\\");
+            }
+            if (peek() < ' ') {
+                throw mistake(at, "there is a tab or another control character within quotes; remove it");
+            }
+        }
+        at++;
+    }
+
+    private char peek() {
+        return at < text.length() ? text.charAt(at) : END;
+    }
+
+    private boolean startsComment() {
+        return peek() == '#' || text.startsWith("//", at);
+    }
+
+    private boolean endsValue() {
+        return "\n,}]\0".indexOf(peek()) >= 0 || startsComment();
+    }
+
+    private boolean isUnquoted() {
+        return !endsValue() && RESERVED.indexOf(peek()) < 0;
+    }
+
+    private static boolean isBlank(char character) {
+        return Character.isWhitespace(character) || Character.isSpaceChar(character) || character == '\uFEFF';
+    }
+
+    /** Skips whitespace, line ends and comments. */
+    private void skipLines() {
+        while (isBlank(peek()) || startsComment()) {
+            int end = startsComment() ? text.indexOf('\n', at) : at + 1;
+            at = end < 0 ? text.length() : end;
+        }
+    }
+
+    private int lineStart(int position) {
+        return text.lastIndexOf('\n', position - 1) + 1;
+    }
+
+    private int indentation(int position) {
+        String before = text.substring(lineStart(position), position);
+        return before.length() - before.stripLeading().length();
+    }
+
+    private int line(int position) {
+        return 1
+                + (int) text.chars()
+                        .limit(position)
+                        .filter(each -> each == '\n')
+                        .count();
+    }
+
+    private Mistake noValue(int option) {
+        return mistake(option, "the option has no value; give one, or remove the line to use the default");
+    }
+
+    private Mistake unclosedList(int open) {
+        return mistake(open, "the [ is never closed; add the missing ]");
+    }
+
+    private Mistake wrongQuote(int position) {
+        char quote = text.charAt(position);
+        return mistake(
+                position,
+                "the value has a " + (quote == '\'' ? "single" : "typographic") + " quotation mark (" + quote
+                        + "), expected \"");
+    }
+
+    private Mistake mistake(int position, String description) {
+        return new Mistake(line(position), description, false);
+    }
+}
