@@ -20,6 +20,7 @@ import org.trestle.node.diagnostics.alarms.TaskAlarms;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.Journal;
+import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.metrics.AlarmMetrics;
 import org.trestle.node.diagnostics.metrics.CertificateMetrics;
 import org.trestle.node.diagnostics.metrics.ClusterMetrics;
@@ -58,7 +59,10 @@ final class NodeMonitoring {
         ExternalTurnAlarms externalRelayAlarms = new ExternalTurnAlarms(services.externalRelays, timers);
         started.add("external TURN server alarms", externalRelayAlarms);
         externalRelayAlarms.begin();
-        syslog = new Syslog(config.node().name());
+        LogBuffer logBuffer = new LogBuffer();
+        started.add("log buffer", logBuffer);
+        logBuffer.start();
+        syslog = new Syslog(config.node().name(), logBuffer);
         ClockCheck clocks = new ClockCheck(config.node().name(), new ClusterQuery(cluster), timers::now);
         ResolvedRefusalTracker resolvedRefusals =
                 new ResolvedRefusalTracker(access.callBridges, cluster.directory(), timers::now);
@@ -89,7 +93,7 @@ final class NodeMonitoring {
                 timers);
         allAlarms = new AlarmCollector(alarms, cluster);
         BridgeLocations bridges = new BridgeLocations(cluster, access.callBridges, settings);
-        watch = new ActivityMonitor(cluster, timers, new MeterReader(runtime.metrics), bridges);
+        watch = new ActivityMonitor(cluster, timers, new MeterReader(runtime.metrics), bridges, logBuffer);
         timeline =
                 new Journal(config.data(), cluster, bridges::name, timers, services.changes::submit, runtime.metrics);
         diagnosis = new NodeDiagnostics(

@@ -13,6 +13,8 @@ import org.trestle.node.console.Fields;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
 import org.trestle.node.console.TimeArgument;
+import org.trestle.node.diagnostics.log.LogBuffer;
+import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.shell.ConsoleException;
 
 /** The commands that search, page through and follow this node's recent log lines. */
@@ -39,10 +41,10 @@ final class LogViewCommands {
             .with("lines", Schema.list(LINE), all -> all)
             .withText(all -> "");
 
-    private final Syslog syslog;
+    private final LogBuffer buffer;
 
-    LogViewCommands(Syslog syslog) {
-        this.syslog = syslog;
+    LogViewCommands(LogBuffer buffer) {
+        this.buffer = buffer;
     }
 
     List<ConsoleCommand<?>> verbs() {
@@ -80,14 +82,12 @@ final class LogViewCommands {
 
     private List<LogLine> tail(Request request) throws ConsoleException {
         String count = request.argumentOrNull(0);
-        return last(
-                count == null ? DEFAULT_TAIL_LINES : number(count, 1, Syslog.MAX_RETAINED_LINES, "a number of lines"),
-                0);
+        return last(count == null ? DEFAULT_TAIL_LINES : number(count, 1, LogBuffer.MAX_LINES, "a number of lines"), 0);
     }
 
     private List<LogLine> page(Request request) throws ConsoleException {
         String page = request.argumentOrNull(0);
-        int max = Syslog.MAX_RETAINED_LINES / PAGE_LINES;
+        int max = LogBuffer.MAX_LINES / PAGE_LINES;
         return last(PAGE_LINES, page == null ? 0 : number(page, 1, max, "a page number") - 1);
     }
 
@@ -103,13 +103,13 @@ final class LogViewCommands {
 
     private List<LogLine> search(Request request) {
         String text = String.join(" ", request.arguments()).toLowerCase(Locale.ROOT);
-        return syslog.since(0).lines().stream()
+        return buffer.since(0).lines().stream()
                 .filter(line -> line.toString().toLowerCase(Locale.ROOT).contains(text))
                 .toList();
     }
 
     private List<LogLine> last(int count, int pages) {
-        List<LogLine> all = syslog.since(0).lines();
+        List<LogLine> all = buffer.since(0).lines();
         int end = Math.max(0, all.size() - count * pages);
         return all.subList(Math.max(0, end - count), end);
     }
@@ -121,9 +121,9 @@ final class LogViewCommands {
                 option == null ? program ? SCRIPT_FOLLOW_DURATION : DAY : TimeArgument.parseDuration(option, DAY);
         long end = System.nanoTime() + time.toNanos();
         List<LogLine> seen = new ArrayList<>();
-        long next = Math.max(0, syslog.since(Long.MAX_VALUE).next() - DEFAULT_TAIL_LINES);
+        long next = Math.max(0, buffer.since(Long.MAX_VALUE).next() - DEFAULT_TAIL_LINES);
         while (true) {
-            Syslog.Lines newLines = syslog.since(next);
+            LogBuffer.Lines newLines = buffer.since(next);
             next = newLines.next();
             if (program) {
                 seen.addAll(newLines.lines());
@@ -134,7 +134,7 @@ final class LogViewCommands {
             }
             if (System.nanoTime() - end >= 0
                     || Thread.currentThread().isInterrupted()
-                    || seen.size() > Syslog.MAX_RETAINED_LINES) {
+                    || seen.size() > LogBuffer.MAX_LINES) {
                 return seen;
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());

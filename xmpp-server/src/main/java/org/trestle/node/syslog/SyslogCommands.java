@@ -72,7 +72,7 @@ public final class SyslogCommands implements Capability {
     @Override
     public List<ConsoleCommand<?>> commands() {
         List<ConsoleCommand<?>> verbs = new ArrayList<>(CommandDefinition.bind(ownDefinitions(), this));
-        verbs.addAll(new LogViewCommands(syslog).verbs());
+        verbs.addAll(new LogViewCommands(syslog.buffer()).verbs());
         return verbs;
     }
 
@@ -217,7 +217,7 @@ public final class SyslogCommands implements Capability {
 
     @Override
     public void start() {
-        syslog.begin(changes.current().syslog());
+        syslog.configure(changes.current().syslog());
     }
 
     @Override

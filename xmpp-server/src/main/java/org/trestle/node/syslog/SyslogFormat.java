@@ -2,6 +2,7 @@ package org.trestle.node.syslog;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.trestle.node.diagnostics.log.LogLine;
 
 /**
  * Formats log lines according to RFC 5424: {@code <30>1 2026-11-21T15:30:00Z xmpp1 trestle 4711 Liveness - serving}.
@@ -11,6 +12,9 @@ final class SyslogFormat {
 
     /** The message size in bytes that every receiver should accept (section 6.1). */
     private static final int MAX_MESSAGE_BYTES = 2048;
+
+    /** Declares that the message is UTF-8 (section 6.4). */
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private static final int MAX_HOST_CHARS = 255;
     private static final int MAX_MESSAGE_ID_CHARS = 32;
@@ -25,7 +29,7 @@ final class SyslogFormat {
 
     byte[] bytes(LogLine line) {
         String text = "<" + (DAEMON | severity(line.level())) + ">1 " + line.at() + " " + host + " trestle " + process
-                + " " + headerField(line.source(), MAX_MESSAGE_ID_CHARS) + " - " + line.message();
+                + " " + headerField(line.source(), MAX_MESSAGE_ID_CHARS) + " - " + BYTE_ORDER_MARK + line.message();
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         int end = Math.min(bytes.length, MAX_MESSAGE_BYTES);
         while (end < bytes.length && (bytes[end] & 0xc0) == 0x80) { // Do not split a UTF-8 character.

@@ -1,6 +1,8 @@
 package org.trestle.node.syslog;
 
 import java.time.Instant;
+import org.trestle.node.diagnostics.log.LogBuffer;
+import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.settings.NodeStateManager;
 
 /** Provides a log with three lines. */
@@ -8,11 +10,12 @@ public final class FakeLog {
     private FakeLog() {}
 
     public static SyslogCommands of(NodeStateManager changes) {
-        Syslog syslog = new Syslog("xmpp1");
+        LogBuffer buffer = new LogBuffer();
+        Syslog syslog = new Syslog("xmpp1", buffer);
         Instant at = Instant.parse("2026-11-21T15:30:00Z");
-        syslog.add(new LogLine(at, "info", "Readiness", "READY node=xmpp1"));
-        syslog.add(new LogLine(at.plusSeconds(1), "warn", "Liveness", "node=2f00000000000002 is lost: it has stopped"));
-        syslog.add(new LogLine(at.plusSeconds(2), "info", "Liveness", "serving: this node has a quorum"));
+        buffer.add(new LogLine(at, "info", "Readiness", "READY node=xmpp1"));
+        buffer.add(new LogLine(at.plusSeconds(1), "warn", "Liveness", "node=2f00000000000002 is lost: it has stopped"));
+        buffer.add(new LogLine(at.plusSeconds(2), "info", "Liveness", "serving: this node has a quorum"));
         return new SyslogCommands(syslog, changes);
     }
 }

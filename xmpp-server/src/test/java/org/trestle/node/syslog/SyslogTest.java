@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.log.LogBuffer;
+import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.settings.SyslogState;
 import org.trestle.node.settings.SyslogState.Server;
@@ -36,7 +38,8 @@ final class SyslogTest {
     private static final String HEAD = "1 2026-11-21T15:30:00.250Z xmpp1 trestle "
             + ProcessHandle.current().pid();
 
-    private final Syslog syslog = new Syslog("xmpp 1");
+    private final LogBuffer buffer = new LogBuffer();
+    private final Syslog syslog = new Syslog("xmpp 1", buffer);
 
     @TempDir
     Path directory;
@@ -52,7 +55,7 @@ final class SyslogTest {
     }
 
     private void say(String message) {
-        syslog.add(new LogLine(AT, "warn", "Liveness", message));
+        buffer.add(new LogLine(AT, "warn", "Liveness", message));
     }
 
     private static String next(SyslogServer server) throws InterruptedException {
@@ -65,8 +68,8 @@ final class SyslogTest {
             send(Transport.TCP, server.port(), null);
             say("zu spät");
             say("again");
-            assertEquals("<28>" + HEAD + " Liveness - zu spät", next(server));
-            assertEquals("<28>" + HEAD + " Liveness - again", next(server));
+            assertEquals("<28>" + HEAD + " Liveness - \uFEFFzu spät", next(server));
+            assertEquals("<28>" + HEAD + " Liveness - \uFEFFagain", next(server));
             assertEquals(List.of(), syslog.now());
         }
     }
@@ -80,7 +83,7 @@ final class SyslogTest {
             DatagramPacket packet = new DatagramPacket(new byte[9000], 9000);
             server.receive(packet);
             String line = new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8);
-            assertTrue(line.startsWith("<28>" + HEAD + " Liveness - xxxx"), line);
+            assertTrue(line.startsWith("<28>" + HEAD + " Liveness - \uFEFFxxxx"), line);
             assertEquals(2048, packet.getLength(), "what receivers take at least");
         }
     }
@@ -112,7 +115,7 @@ final class SyslogTest {
                     words);
             send(Transport.TLS, server.port(), pem);
             say("known");
-            assertEquals("<28>" + HEAD + " Liveness - known", next(server));
+            assertEquals("<28>" + HEAD + " Liveness - \uFEFFknown", next(server));
             assertEquals(List.of(), syslog.now());
         }
     }

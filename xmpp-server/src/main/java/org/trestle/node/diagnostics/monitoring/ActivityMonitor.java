@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.sessions.ClusterQuery;
 
 /** Samples the load and the log of this node, and queries those of the other nodes. Thread-safe. */
@@ -24,13 +25,15 @@ public final class ActivityMonitor implements AutoCloseable {
     private static final String LOAD = "watch.load";
     private static final String RATES = "watch.rates";
 
+    private static final int MAX_LOG_LINES_PER_NODE = 200;
+
     private final Cluster cluster;
     private final Timers timers;
     private final ClusterQuery query;
     private final RoundTripTimes delays = new RoundTripTimes();
     private final BridgeLocations bridges;
     private final ActivityHistory samples;
-    final LogTail tail = new LogTail();
+    final LogBuffer logBuffer;
     /** The latest load of each node, which is shown while that node does not respond. */
     private final Map<String, LoadSnapshot> known = new ConcurrentHashMap<>();
 
@@ -50,13 +53,19 @@ public final class ActivityMonitor implements AutoCloseable {
             @Nullable LoadSnapshot load,
             @Nullable Duration delay) {}
 
-    public ActivityMonitor(Cluster cluster, Timers timers, MeterReader counters, BridgeLocations bridges) {
+    public ActivityMonitor(
+            Cluster cluster, Timers timers, MeterReader counters, BridgeLocations bridges, LogBuffer logBuffer) {
         this.cluster = cluster;
         this.timers = timers;
         this.bridges = bridges;
+        this.logBuffer = logBuffer;
         this.samples = new ActivityHistory(counters::total);
         this.query = new ClusterQuery(cluster, timers::nanos, delays::add);
-        query.register(LOG, () -> tail.lines().stream().map(RecentLogLine::row).toList());
+        query.register(
+                LOG,
+                () -> logBuffer.last(MAX_LOG_LINES_PER_NODE).stream()
+                        .map(RecentLogLine::row)
+                        .toList());
         query.register(LOAD, () -> LoadSnapshot.of(counters, timers.now()).rows());
         query.register(RATES, seconds -> CompletableFuture.completedFuture(localRates(seconds)));
     }
@@ -70,7 +79,6 @@ public final class ActivityMonitor implements AutoCloseable {
     }
 
     void begin() {
-        tail.begin();
         sample();
     }
 
@@ -150,6 +158,5 @@ public final class ActivityMonitor implements AutoCloseable {
         if (waiting != null) {
             waiting.cancel();
         }
-        tail.end();
     }
 }

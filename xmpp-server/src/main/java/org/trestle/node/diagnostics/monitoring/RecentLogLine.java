@@ -2,6 +2,7 @@ package org.trestle.node.diagnostics.monitoring;
 
 import java.time.Instant;
 import java.util.List;
+import org.trestle.node.diagnostics.log.LogLine;
 
 /**
  * A line of a node's log.
@@ -11,8 +12,8 @@ import java.util.List;
  */
 record RecentLogLine(Instant at, String node, String level, String source, String message) {
 
-    List<String> row() {
-        return List.of(at.toString(), level, source, message);
+    static List<String> row(LogLine line) {
+        return List.of(line.at().toString(), line.level(), line.source(), line.message());
     }
 
     static RecentLogLine of(String node, List<String> row) {

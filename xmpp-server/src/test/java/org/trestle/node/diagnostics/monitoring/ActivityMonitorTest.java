@@ -25,6 +25,8 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.node.diagnostics.log.LogBuffer;
+import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.settings.SharedSettings;
@@ -99,23 +101,22 @@ final class ActivityMonitorTest {
 
     @Test
     void theTailHasTheLatestLinesOfBothNodes() {
-        first.watch.tail.begin();
+        first.watch.logBuffer.start();
         try {
-            for (int i = 0; i < LogTail.MAX_LINES + 5; i++) {
+            for (int i = 0; i < LogBuffer.MAX_LINES + 5; i++) {
                 LoggerFactory.getLogger("org.trestle.test.Talk").error("line {}", i);
             }
             LoggerFactory.getLogger("org.trestle.test.Talk").error("x".repeat(2000));
         } finally {
-            first.watch.tail.end();
+            first.watch.logBuffer.close();
         }
         LoggerFactory.getLogger("org.trestle.test.Talk").error("too late");
-        second.watch.tail.add(
-                new RecentLogLine(Instant.parse("2126-11-21T15:30:00Z"), "", "info", "Life", "from afar"));
+        second.watch.logBuffer.add(new LogLine(Instant.parse("2126-11-21T15:30:00Z"), "info", "Life", "from afar"));
         List<RecentLogLine> lines = first.watch.log().toCompletableFuture().join();
         assertEquals(ActivityMonitor.MAX_LOG_LINES, lines.size());
         assertEquals("node2 from afar", lines.get(0).node() + " " + lines.get(0).message());
-        assertEquals(LogTail.MAX_LINE_CHARS + 1, lines.get(1).message().length());
-        assertEquals("line " + (LogTail.MAX_LINES + 4), lines.get(2).message());
+        assertEquals(LogLine.MAX_MESSAGE_CHARS + 1, lines.get(1).message().length());
+        assertEquals("line " + (LogBuffer.MAX_LINES + 4), lines.get(2).message());
         assertEquals("error Talk", lines.get(1).level() + " " + lines.get(1).source());
     }
 

@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.diagnostics.log.LogBuffer;
+import org.trestle.node.diagnostics.log.LogLine;
 
 /** The watch of a node that has done something, at a time that stands still. */
 public final class FakeWatch implements Timers {
@@ -13,7 +15,7 @@ public final class FakeWatch implements Timers {
     final ActivityMonitor watch;
 
     FakeWatch(Cluster cluster, BridgeLocations bridges) {
-        watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges);
+        watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges, new LogBuffer());
     }
 
     /** After an hour in which ten people have come, and one was refused. */
@@ -27,13 +29,13 @@ public final class FakeWatch implements Timers {
         node.now = node.now.plusSeconds(10);
         node.registry.gauge("xmpp.sessions", 10);
         node.registry.gauge("xmpp.sessions.guests", 3);
-        node.watch.tail.add(new RecentLogLine(node.now, "", "warn", "refused", "user=\"<b>eve</b>\" is unknown\u202e"));
+        node.watch.logBuffer.add(new LogLine(node.now, "warn", "refused", "user=\"<b>eve</b>\" is unknown\u202e"));
         return node.watch;
     }
 
     /** Logs a line more. */
     public static void log(ActivityMonitor watch, String message) {
-        watch.tail.add(new RecentLogLine(Instant.parse("2026-11-21T15:30:30Z"), "", "info", "Test", message));
+        watch.logBuffer.add(new LogLine(Instant.parse("2026-11-21T15:30:30Z"), "info", "Test", message));
     }
 
     /** So many logins, ten stanzas each, and a refusal for ten of them. */

@@ -1,4 +1,4 @@
-package org.trestle.node.syslog;
+package org.trestle.node.diagnostics.log;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
@@ -11,8 +11,8 @@ import org.trestle.turn.journal.TerminalEscaper;
  *
  * @param source the simple name of the logging class
  */
-record LogLine(Instant at, String level, String source, String message) {
-    private static final int MAX_MESSAGE_CHARS = 1000;
+public record LogLine(Instant at, String level, String source, String message) {
+    public static final int MAX_MESSAGE_CHARS = 1000;
 
     static LogLine of(ILoggingEvent event) {
         IThrowableProxy thrown = event.getThrowableProxy();
