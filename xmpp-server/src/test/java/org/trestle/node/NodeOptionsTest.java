@@ -308,6 +308,19 @@ final class NodeOptionsTest {
         }
     }
 
+    @Test
+    void credentialsOfAWebhookAreNeverShown() throws Exception {
+        String option = "trestle.alarms.webhook.url";
+        assertEquals(
+                "\"https://…@chat.example.com/…\"",
+                load(option + " = \"https://pager:plum@chat.example.com?token=tree\"")
+                        .given()
+                        .get(option));
+        refuses(
+                option + " = \"https://pager:pl#um@chat.example.com\"",
+                option + " = \"https://…@chat.example.com\", expected");
+    }
+
     private void refuses(Path file, String expected) {
         String message = String.valueOf(assertThrows(ConfigurationException.class, () -> NodeOptions.load(file, null))
                 .getMessage());

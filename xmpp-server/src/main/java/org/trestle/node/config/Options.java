@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigOrigin;
+import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
 import java.net.URI;
@@ -29,8 +30,11 @@ public final class Options {
     /** The values of these options never appear in messages. */
     private static final Set<String> SECRETS = Set.of("trestle.turn.users", "trestle.turn.keys");
 
-    /** Matches the path of a URL. It is hidden because the full URL of a webhook is a credential. */
-    private static final Pattern URL_PATH = Pattern.compile("(://[^/\"\\s]+)/[^\"\\s]+");
+    /** Matches the user name and password of a URL. */
+    private static final Pattern URL_USER = Pattern.compile("://[^\"]*@");
+
+    /** Matches the path and query of a URL. They are hidden because the full URL of a webhook is a credential. */
+    private static final Pattern URL_PATH = Pattern.compile("(://[^/?\"\\s]+)[/?][^\"\\s]+");
 
     private final Config config;
     private final Config given;
@@ -49,10 +53,13 @@ public final class Options {
                         option.getKey(),
                         SECRETS.contains(option.getKey())
                                 ? "(not shown)"
-                                : URL_PATH.matcher(option.getValue()
-                                                .render(com.typesafe.config.ConfigRenderOptions.concise()))
-                                        .replaceAll("$1/…")));
+                                : URL_PATH.matcher(render(option.getValue())).replaceAll("$1/…")));
         return redacted;
+    }
+
+    /** Formats a value as it is written in the file, without the credentials of a URL. */
+    private static String render(ConfigValue value) {
+        return URL_USER.matcher(value.render(ConfigRenderOptions.concise())).replaceAll("://…@");
     }
 
     /** Rejects every option in {@code given} that does not exist in {@code known}. */
@@ -229,7 +236,7 @@ public final class Options {
         if (SECRETS.contains(name)) {
             return new ConfigurationException(where(value.origin()) + name + " (not shown), expected " + expected);
         }
-        String shown = value.render(com.typesafe.config.ConfigRenderOptions.concise());
+        String shown = render(value);
         if (shown.length() > MAX_LENGTH_SHOWN) {
             shown = shown.substring(0, MAX_LENGTH_SHOWN) + "…";
         }

@@ -1,7 +1,9 @@
 package org.trestle.node.diagnostics.alarms.notify;
 
+import jakarta.mail.Address;
 import jakarta.mail.Message;
 import jakarta.mail.MessagingException;
+import jakarta.mail.SendFailedException;
 import jakarta.mail.Session;
 import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeMessage;
@@ -9,12 +11,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Date;
+import java.util.List;
 import java.util.Properties;
+import java.util.stream.Stream;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
+import org.jspecify.annotations.Nullable;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Security;
 
-/** Sends notifications by SMTP. */
+/** Sends notifications by SMTP. A recipient that the server refuses does not affect the others. */
 record MailChannel(Mail config) implements NotificationChannel {
     private static final String TIMEOUT_MILLIS = "10000";
 
@@ -46,12 +51,30 @@ record MailChannel(Mail config) implements NotificationChannel {
             transport.sendMessage(message, message.getAllRecipients());
             return transport.getLastServerResponse().strip();
         } catch (MessagingException refused) {
+            if (refused instanceof SendFailedException partial
+                    && !addresses(partial.getValidSentAddresses()).isEmpty()) {
+                List<String> deferred = addresses(partial.getValidUnsentAddresses());
+                throw new PartialDeliveryException(
+                        SmtpErrors.refusedRecipients(refused) + "; the message was accepted only for "
+                                + String.join(", ", addresses(partial.getValidSentAddresses())),
+                        deferred.isEmpty() ? null : new MailChannel(config.withRecipients(deferred)),
+                        refused);
+            }
             throw new IOException(SmtpErrors.describe(refused, config), refused);
         }
     }
 
+    private static List<String> addresses(Address @Nullable [] addresses) {
+        return addresses == null
+                ? List.of()
+                : Stream.of(addresses).map(Address::toString).toList();
+    }
+
     private Properties properties() throws IOException {
         Properties properties = new Properties();
+        properties.setProperty("mail.smtp.localhost", EhloName.of(config));
+        properties.setProperty("mail.smtp.sendpartial", "true");
+        properties.setProperty("mail.from", config.from()); // The Message-ID would contain the host's short name.
         properties.setProperty("mail.smtp.auth", Boolean.toString(config.user() != null));
         properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(config.security() == Security.TLS));
         properties.setProperty("mail.smtp.starttls.enable", Boolean.toString(config.security() == Security.STARTTLS));

@@ -10,8 +10,12 @@ final class MonitoredChannel implements NotificationChannel {
     private final TaskMonitor monitor;
 
     MonitoredChannel(NotificationChannel delegate, MeterRegistry registry) {
+        this(delegate, new TaskMonitor(delegate instanceof MailChannel ? "alarm-mail" : "alarm-webhook", registry));
+    }
+
+    private MonitoredChannel(NotificationChannel delegate, TaskMonitor monitor) {
         this.delegate = delegate;
-        this.monitor = new TaskMonitor(delegate instanceof MailChannel ? "alarm-mail" : "alarm-webhook", registry);
+        this.monitor = monitor;
     }
 
     @Override
@@ -25,6 +29,13 @@ final class MonitoredChannel implements NotificationChannel {
             String answer = delegate.send(notice);
             monitor.succeeded();
             return answer;
+        } catch (PartialDeliveryException partial) {
+            monitor.failed(partial);
+            NotificationChannel remainder = partial.remainder();
+            throw new PartialDeliveryException(
+                    String.valueOf(partial.getMessage()),
+                    remainder == null ? null : new MonitoredChannel(remainder, monitor),
+                    partial);
         } catch (IOException failed) {
             monitor.failed(failed);
             throw failed;

@@ -34,6 +34,7 @@ public record NotificationConfig(
     /**
      * @param bundle the file with the CA certificates for verifying the server, or null
      * @param password the file with the password, or null
+     * @param nodeAddress the node's advertised host name or address, or null
      */
     public record Mail(
             String server,
@@ -43,7 +44,13 @@ public record NotificationConfig(
             @Nullable String user,
             @Nullable Path password,
             String from,
-            List<String> to) {}
+            List<String> to,
+            @Nullable String nodeAddress) {
+
+        Mail withRecipients(List<String> recipients) {
+            return new Mail(server, port, security, bundle, user, password, from, recipients, nodeAddress);
+        }
+    }
 
     /**
      * @param bundle the file with the CA certificates for verifying the server, or null
@@ -90,7 +97,8 @@ public record NotificationConfig(
         if ((user == null) != (password == null)) {
             throw options.invalid("trestle.alarms.mail.user", "set together with trestle.alarms.mail.password-file");
         }
-        return new Mail(server, port, security, bundle, user, password, from, to);
+        return new Mail(
+                server, port, security, bundle, user, password, from, to, options.textOrNull("trestle.node.address"));
     }
 
     private static String address(String text) {
@@ -116,13 +124,15 @@ public record NotificationConfig(
         if (url == null) {
             return null;
         }
-        if (!url.matches("https?://[^\\s/]+(/\\S*)?")) {
-            throw options.invalid("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
-        }
         try {
-            return new Webhook(URI.create(url), bundle, secret);
+            URI parsed = URI.create(url);
+            WebhookUrl.of(parsed); // Validates the URL.
+            return new Webhook(parsed, bundle, secret);
         } catch (IllegalArgumentException wrong) {
-            throw options.invalid("trestle.alarms.webhook.url", "a URL, such as https://chat.example.com/hooks/1");
+            throw options.invalid(
+                    "trestle.alarms.webhook.url",
+                    "a URL, such as https://chat.example.com/hooks/1 or https://user:password@chat.example.com/hook, "
+                            + "with special characters percent-encoded");
         }
     }
 }

@@ -69,14 +69,16 @@ final class NotificationSender {
             String answer = channel.send(notice);
             log.info("sent by {}: {} ({})", channel.name(), notice.subject(), TerminalEscaper.of(answer));
         } catch (IOException failed) {
-            boolean last = retries == RETRY_DELAYS.size();
+            NotificationChannel retry =
+                    failed instanceof PartialDeliveryException partial ? partial.remainder() : channel;
+            boolean last = retry == null || retries == RETRY_DELAYS.size();
             log.warn(
                     "alarm notification failed ({}): {}; {}",
                     channel.name(),
                     TerminalEscaper.of(String.valueOf(failed.getMessage())),
                     last ? "giving up on: " + notice.subject() : "will retry");
-            if (!last) {
-                timers.after(RETRY_DELAYS.get(retries), () -> enqueue(channel, notice, retries + 1));
+            if (retry != null && !last) {
+                timers.after(RETRY_DELAYS.get(retries), () -> enqueue(retry, notice, retries + 1));
             }
         }
     }

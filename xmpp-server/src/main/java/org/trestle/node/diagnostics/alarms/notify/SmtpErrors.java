@@ -5,7 +5,10 @@ import jakarta.mail.MessagingException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
 import javax.net.ssl.SSLException;
+import org.eclipse.angus.mail.smtp.SMTPAddressFailedException;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Security;
@@ -15,6 +18,20 @@ final class SmtpErrors {
     private static final String OPTION = "trestle.alarms.mail.";
 
     private SmtpErrors() {}
+
+    /** Lists the recipients that the server refused, each with its response. The text is empty if there are none. */
+    static String refusedRecipients(MessagingException refused) {
+        List<String> refusals = new ArrayList<>();
+        for (Throwable cause = refused; cause != null; cause = cause.getCause()) {
+            if (cause instanceof SMTPAddressFailedException recipient) {
+                refusals.add(recipient.getAddress() + " ("
+                        + String.valueOf(recipient.getMessage()).strip() + ")");
+            }
+        }
+        return refusals.isEmpty()
+                ? ""
+                : "the server refuses " + String.join(", ", refusals) + "; check " + OPTION + "to";
+    }
 
     static String describe(MessagingException refused, Mail config) {
         String certificate = ServerTrust.explanation(refused);
@@ -53,6 +70,9 @@ final class SmtpErrors {
                     + (config.security() == Security.NONE
                             ? "security = starttls"
                             : "user and " + OPTION + "password-file");
+        }
+        if (cause instanceof SMTPAddressFailedException) {
+            return refusedRecipients(refused);
         }
         return cause == refused ? message : message + ": " + cause.getMessage();
     }

@@ -1,67 +1,102 @@
 package org.trestle.node.diagnostics.alarms.notify;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ConnectException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.net.HttpRetryException;
+import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Objects;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Webhook;
 
 /**
  * Posts notifications as JSON. Redirects are not followed, because they could send an alarm to a host that the operator
- * did not configure.
+ * did not configure. It uses {@link HttpURLConnection}, which accepts every host name and never asks for an upgrade to
+ * HTTP/2; some receivers discard the body of such a request.
  */
 record WebhookChannel(Webhook config) implements NotificationChannel {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Override
     public String name() {
-        return "webhook " + config.url().getHost();
+        return "webhook " + WebhookUrl.of(config.url()).host();
     }
 
     @Override
     public String send(AlarmNotification notice) throws IOException {
+        WebhookUrl url = WebhookUrl.of(config.url());
         byte[] body = notice.json();
-        HttpRequest.Builder request = HttpRequest.newBuilder(config.url())
-                .timeout(TIMEOUT)
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body));
-        Path secret = config.secret();
-        if (secret != null) {
-            request.header("X-Trestle-Signature", "sha256=" + signature(secret, body));
-        }
-        HttpClient client = HttpClient.newBuilder()
-                .connectTimeout(TIMEOUT)
-                .followRedirects(HttpClient.Redirect.NEVER)
-                .sslContext(NotificationFiles.trust(config.bundle(), "trestle.alarms.webhook.bundle"))
-                .build();
+        HttpURLConnection connection = prepare(url, body);
+        int status;
         try {
-            int status = client.send(request.build(), HttpResponse.BodyHandlers.discarding())
-                    .statusCode();
-            if (status / 100 == 2) {
-                return "status " + status;
+            try (OutputStream out = connection.getOutputStream()) {
+                out.write(body);
             }
-            throw new IOException("the server responded with status " + status
-                    + (status / 100 == 3 ? "; redirects are not followed, so configure the final URL" : ""));
+            status = connection.getResponseCode();
+        } catch (HttpRetryException challenged) {
+            status = challenged.responseCode();
+        } catch (UnknownHostException unknown) {
+            throw new IOException("the host name " + url.host() + " cannot be resolved", unknown);
         } catch (ConnectException unreachable) {
-            throw new IOException("cannot connect to " + config.url().getAuthority(), unreachable);
+            throw new IOException("cannot connect to " + url.target().getAuthority(), unreachable);
+        } catch (SocketTimeoutException late) {
+            throw new IOException("the server did not respond within " + TIMEOUT.toSeconds() + " s", late);
         } catch (SSLException refused) {
             throw new IOException(
                     Objects.requireNonNullElse(ServerTrust.explanation(refused), refused.getMessage()), refused);
-        } catch (InterruptedException stopping) {
-            Thread.currentThread().interrupt();
-            throw new IOException("this node is stopping", stopping);
+        } finally {
+            connection.disconnect();
         }
+        if (status / 100 == 2) {
+            return "status " + status;
+        }
+        throw new IOException("the server responded with status " + status + advice(status));
+    }
+
+    private HttpURLConnection prepare(WebhookUrl url, byte[] body) throws IOException {
+        HttpURLConnection connection = (HttpURLConnection) url.target().toURL().openConnection();
+        if (connection instanceof HttpsURLConnection secure) {
+            secure.setSSLSocketFactory(NotificationFiles.trust(config.bundle(), "trestle.alarms.webhook.bundle")
+                    .getSocketFactory());
+        }
+        connection.setConnectTimeout((int) TIMEOUT.toMillis());
+        connection.setReadTimeout((int) TIMEOUT.toMillis());
+        connection.setInstanceFollowRedirects(false);
+        connection.setRequestMethod("POST");
+        connection.setDoOutput(true);
+        connection.setFixedLengthStreamingMode(body.length); // This also prevents an automatic second POST.
+        connection.setRequestProperty("Content-Type", "application/json");
+        connection.setRequestProperty("Accept", "*/*");
+        String credentials = url.credentials();
+        if (credentials != null) {
+            connection.setRequestProperty(
+                    "Authorization",
+                    "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8)));
+        }
+        Path secret = config.secret();
+        if (secret != null) {
+            connection.setRequestProperty("X-Trestle-Signature", "sha256=" + signature(secret, body));
+        }
+        return connection;
+    }
+
+    private static String advice(int status) {
+        if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+            return "; check the user name and password in trestle.alarms.webhook.url";
+        }
+        return status / 100 == 3 ? "; redirects are not followed, so configure the final URL" : "";
     }
 
     private static String signature(Path file, byte[] body) throws IOException {

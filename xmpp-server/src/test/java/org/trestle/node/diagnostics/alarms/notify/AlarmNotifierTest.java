@@ -62,7 +62,8 @@ final class AlarmNotifierTest {
                     null,
                     null,
                     "trestle@example.com",
-                    List.of("ops@example.com"));
+                    List.of("ops@example.com"),
+                    null);
             assertEquals("250 queued as 4F1", new MailChannel(config).send(notice(1)));
             List<String> lines = server.lines;
             assertTrue(lines.contains("RCPT TO:<ops@example.com>"), lines::toString);

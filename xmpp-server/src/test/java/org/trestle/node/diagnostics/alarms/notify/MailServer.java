@@ -9,7 +9,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -24,6 +26,9 @@ final class MailServer implements AutoCloseable {
     static final String PASSWORD = "secret";
 
     final List<String> lines = new CopyOnWriteArrayList<>();
+
+    /** The responses to particular command lines. */
+    final Map<String, String> responses = new ConcurrentHashMap<>();
 
     private final ServerSocket socket;
     private final Security security;
@@ -81,7 +86,7 @@ final class MailServer implements AutoCloseable {
                 say(client, mayEnter(line) ? "235 welcome" : "535 wrong");
             } else {
                 content = line.equals("DATA");
-                say(client, content ? "354 go on" : "250 ok");
+                say(client, content ? "354 go on" : responses.getOrDefault(line, "250 ok"));
             }
         }
         return false;

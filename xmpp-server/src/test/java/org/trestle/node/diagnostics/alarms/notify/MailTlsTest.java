@@ -123,7 +123,8 @@ final class MailTlsTest {
                         MailServer.USER,
                         password,
                         "trestle@example.com",
-                        List.of("ops@example.com")))
+                        List.of("ops@example.com"),
+                        null))
                 .send(NOTICE);
     }
 

@@ -1,0 +1,46 @@
+package org.trestle.node.diagnostics.alarms.notify;
+
+import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a webhook's URL. {@link URI} does not split an authority whose host has an underscore, as the service
+ * names of Docker Compose do.
+ *
+ * @param target the URL without credentials
+ * @param credentials the decoded {@code user:password}, or null
+ */
+record WebhookUrl(URI target, String host, @Nullable String credentials) {
+    private static final Pattern URL = Pattern.compile(
+            "(?<scheme>https?://)(?:(?<user>[^/?#]*)@)?(?<authority>(?<host>[\\w.-]+|\\[[0-9A-Fa-f:.]+])(?::(?<port>\\d{1,5}))?)"
+                    + "(?<rest>[/?].*)?");
+    private static final int MAX_PORT = 65_535;
+
+    /** @throws IllegalArgumentException if the URL is not an HTTP or HTTPS URL with a host */
+    static WebhookUrl of(URI url) {
+        Matcher parts = URL.matcher(url.toASCIIString());
+        if (!parts.matches() || (parts.group("port") != null && Integer.parseInt(parts.group("port")) > MAX_PORT)) {
+            throw new IllegalArgumentException("invalid webhook URL");
+        }
+        String user = parts.group("user");
+        String rest = parts.group("rest");
+        return new WebhookUrl(
+                URI.create(parts.group("scheme") + parts.group("authority") + (rest == null ? "" : rest)),
+                parts.group("host"),
+                user == null ? null : decode(user.contains(":") ? user : user + ":"));
+    }
+
+    /** A plus sign stands for a space only in forms. */
+    private static String decode(String text) {
+        return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public String toString() {
+        return host;
+    }
+}
