@@ -158,5 +158,6 @@ final class SftpAreaTest {
                 }
             }
         });
+        assertEquals(Set.of(), names(ops), "the truncated file is not stored");
     }
 }

@@ -183,6 +183,42 @@ final class SshConsoleFixtureTest {
     }
 
     @Test
+    void idleShellsOfAnotherAccountDoNotLockOutAdministrator() throws Exception {
+        console.people.operator("ops", Role.ADMIN);
+        console.people.operator("eyes", Role.AUDIT);
+        ClientSession earlier = console.logIn("ops", "secret");
+        List<ClientSession> idle = new ArrayList<>();
+        for (int i = 0; i < 13; i++) {
+            idle.add(console.logIn("eyes", "secret"));
+            for (int shells = 0; shells < 8; shells++) {
+                idle.get(i).createShellChannel().open().verify(SshConsoleFixture.TIMEOUT);
+            }
+        }
+        assertEquals(0, console.type("ops", "xmpp cluster status").exit());
+        SshConsoleFixture.until("the longest idle connection is closed", idle.get(0)::isClosed);
+        assertTrue(earlier.isOpen());
+    }
+
+    @Test
+    void idleLoginsOfAnotherAccountDoNotLockOutAdministrator() throws Exception {
+        console.people.operator("ops", Role.ADMIN);
+        console.people.operator("eyes", Role.AUDIT);
+        KeyPair pair = KeyUtils.generateKeyPair("ssh-ed25519", 256);
+        console.access
+                .keys("eyes", List.of(PublicKeyEntry.toString(pair.getPublic())))
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS);
+        ClientSession earlier = console.logIn("ops", "secret");
+        for (int i = 0; i < 64; i++) {
+            ClientSession idle = console.connect("eyes");
+            idle.addPublicKeyIdentity(pair);
+            idle.auth().verify(SshConsoleFixture.TIMEOUT);
+        }
+        assertEquals(0, console.type("ops", "xmpp cluster status").exit());
+        assertTrue(earlier.isOpen());
+    }
+
+    @Test
     void limitsInputBeforeLogin() throws Exception {
         console.people.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("SSH is open", console::isOpen);

@@ -85,7 +85,9 @@ public final class NodeFiles {
             add(files, Source.TURN_CONFIGURED, relay);
         }
         for (String name : area.list()) {
-            files.put("pki/" + name, area.read(name));
+            if (!area.isCommandOutput(name)) {
+                files.put("pki/" + name, area.read(name));
+            }
         }
         return files;
     }

@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
@@ -37,6 +38,9 @@ public final class PkiDirectory {
 
     /** The suffix of a file that is still being written. */
     private static final String TEMP_SUFFIX = ".new";
+
+    /** The folder with an empty marker for each file that a command has written. */
+    private static final String OUTPUT_MARKERS = ".command-output";
 
     private final Path directory;
 
@@ -111,6 +115,7 @@ public final class PkiDirectory {
     public Path store(String name, byte[] content) throws PkiException {
         Path file = path(name);
         try {
+            unmark(name);
             DurableFiles.write(file, content);
             return file;
         } catch (IOException unwritable) {
@@ -118,15 +123,35 @@ public final class PkiDirectory {
         }
     }
 
-    /** Returns whether a file contains only certificates and certificate signing requests. */
-    public boolean isPublic(String name) {
+    /**
+     * Returns the part of a file that may be shown to any operator, or null unless the file holds certificates or
+     * certificate signing requests and no other object. Text around them is removed, because it may contain a password.
+     */
+    public byte @Nullable [] publicContent(String name) {
         try {
-            return PkiReader.read(name, read(name)).stream()
+            byte[] content = read(name);
+            List<Object> objects = PkiReader.read(name, content);
+            if (!objects.stream()
                     .allMatch(object ->
-                            object instanceof X509CertificateHolder || object instanceof PKCS10CertificationRequest);
-        } catch (PkiException somethingElse) {
-            return false;
+                            object instanceof X509CertificateHolder || object instanceof PKCS10CertificationRequest)) {
+                return null;
+            }
+            byte[] pem = PemText.write(objects.toArray());
+            boolean plainDer = objects.size() == 1 && Arrays.equals(content, der(objects.get(0)));
+            return plainDer || withoutLineEnds(content).equals(withoutLineEnds(pem)) ? content : pem;
+        } catch (PkiException | IOException somethingElse) {
+            return null;
         }
+    }
+
+    private static byte[] der(Object object) throws IOException {
+        return object instanceof X509CertificateHolder certificate
+                ? certificate.getEncoded()
+                : ((PKCS10CertificationRequest) object).getEncoded();
+    }
+
+    private static String withoutLineEnds(byte[] text) {
+        return new String(text, StandardCharsets.ISO_8859_1).replace("\r", "").replace("\n", "");
     }
 
     /**
@@ -139,15 +164,49 @@ public final class PkiDirectory {
 
     /** Renames a file from {@link #temporaryFile} to its final name and replaces any file of that name. */
     public void keep(Path temporaryFile, String name) throws IOException {
+        unmark(name);
         DurableFiles.rename(temporaryFile, directory.resolve(name));
     }
 
+    /** Like {@link #keep}, for a file that a command has written for the operator to download. */
+    public void keepCommandOutput(Path temporaryFile, String name) throws IOException {
+        keep(temporaryFile, name);
+        mark(name);
+    }
+
+    /** Returns whether a command wrote the file, such as a backup or a support bundle. Backups omit these files. */
+    public boolean isCommandOutput(String name) {
+        return has(name) && Files.exists(marker(name));
+    }
+
     public void rename(String from, String to) throws IOException {
+        boolean output = isCommandOutput(from);
+        unmark(to);
         DurableFiles.rename(directory.resolve(from), directory.resolve(to));
+        unmark(from);
+        if (output) {
+            mark(to);
+        }
     }
 
     public void delete(String name) throws IOException {
         DurableFiles.delete(directory.resolve(name));
+        unmark(name);
+    }
+
+    private Path marker(String name) {
+        return directory.resolve(OUTPUT_MARKERS).resolve(name);
+    }
+
+    private void mark(String name) throws IOException {
+        Files.createDirectories(directory.resolve(OUTPUT_MARKERS), OWNERS_FOLDER);
+        Files.write(marker(name), new byte[0]);
+    }
+
+    private void unmark(String name) throws IOException {
+        if (Files.exists(marker(name))) {
+            DurableFiles.delete(marker(name));
+        }
     }
 
     /**

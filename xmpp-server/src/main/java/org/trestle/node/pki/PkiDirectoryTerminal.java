@@ -1,6 +1,5 @@
 package org.trestle.node.pki;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -11,7 +10,19 @@ import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.Utf8Input;
 
 /** A terminal that also resolves file names in the node's file area, as shown by {@code pki list} and SFTP. */
-public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area) implements Terminal {
+public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCreator creator) implements Terminal {
+
+    /** Creates the files that a command writes; see {@link Terminal#create}. */
+    @FunctionalInterface
+    public interface FileCreator {
+        NewFile create(String name, boolean replace) throws IOException, ConsoleException;
+    }
+
+    /** Creates files on the operator's side. */
+    public PkiDirectoryTerminal(Terminal terminal, PkiDirectory area) {
+        this(terminal, area, terminal::create);
+    }
+
     @Override
     public void out(String text) throws IOException {
         terminal.out(text);
@@ -49,13 +60,20 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area) impleme
         try {
             return terminal.open(name);
         } catch (ConsoleException notThere) {
-            return new ByteArrayInputStream(file(name));
+            if (!area.has(name)) {
+                throw notThere;
+            }
+            try {
+                return Files.newInputStream(area.path(name));
+            } catch (PkiException | IOException gone) {
+                throw notThere;
+            }
         }
     }
 
     @Override
     public NewFile create(String name, boolean replace) throws IOException, ConsoleException {
-        return terminal.create(name, replace);
+        return creator.create(name, replace);
     }
 
     /**

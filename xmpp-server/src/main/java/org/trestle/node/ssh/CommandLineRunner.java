@@ -30,9 +30,14 @@ record CommandLineRunner(CommandDispatcher commands, PkiDirectory files) {
             words.remove(0);
         }
         words.replaceAll(word -> word.equals("?") ? "--help" : word);
-        return commands.run(
-                new Invocation("trestle", words),
-                new PkiDirectoryTerminal(terminal, files),
-                new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.of(caller.role()), true));
+        if (!words.isEmpty() && words.get(0).equals("doctor")) {
+            words.add(0, "xmpp"); // In a shell, "trestle doctor" runs this command on the running node.
+        }
+        try (CommandOutputFiles output = new CommandOutputFiles(files, terminal)) {
+            return commands.run(
+                    new Invocation("trestle", words),
+                    new PkiDirectoryTerminal(terminal, files, output),
+                    new CommandDispatcher.ConsoleUser(ConsoleCommand.Permission.of(caller.role()), true));
+        }
     }
 }

@@ -34,13 +34,14 @@ import org.apache.sshd.sftp.server.SftpFileSystemAccessor;
 import org.apache.sshd.sftp.server.SftpSubsystemProxy;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 
 /**
- * Exposes the file area over SFTP as a single directory. Only administrators can write. Only certificates and
- * certificate requests can be downloaded, because other files may contain keys or passwords. An uploaded file becomes
- * visible when it is complete.
+ * Exposes the file area over SFTP as a single directory. Only administrators can write. Only certificates,
+ * certificate requests and the output of commands can be downloaded, because other files may contain keys or passwords.
+ * An uploaded file becomes visible when it is complete.
  */
 final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListener {
     /** Set when the client closes a file. A file that it left open is incomplete. */
@@ -99,20 +100,37 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
         String name = name(file);
         try {
             if (!options.contains(StandardOpenOption.WRITE)) {
-                if (files.has(name) && !files.isPublic(name)) {
-                    throw new AccessDeniedException(name, null, "files that may contain secrets cannot be downloaded");
-                }
-                return Files.newByteChannel(files.path(name), StandardOpenOption.READ);
+                return download(client, name);
             }
             requireWriteAccess(client, file);
-            // Without a handle, the client is only setting the length of an uploaded file, which has no effect.
-            if (opened != null && files.has(name) && !options.contains(StandardOpenOption.TRUNCATE_EXISTING)) {
+            // An upload always starts empty. OpenSSH's scp does not ask for truncation, but sets the length at the end.
+            // That request has no handle and no effect.
+            if (opened != null
+                    && files.has(name)
+                    && (opened.isOpenAppend() || options.contains(StandardOpenOption.APPEND))) {
                 throw new AccessDeniedException(name, null, "only complete files can be uploaded");
             }
             return new Upload(files, name);
         } catch (PkiException unusable) {
             throw new AccessDeniedException(name, null, unusable.getMessage());
         }
+    }
+
+    private SeekableByteChannel download(SftpSubsystemProxy client, String name) throws IOException, PkiException {
+        if (!files.has(name)) {
+            throw new NoSuchFileException(name);
+        }
+        if (files.isCommandOutput(name)) {
+            if (ConsoleCommand.Permission.of(caller(client).role()) != ConsoleCommand.Permission.CHANGE) {
+                throw new AccessDeniedException(name, null, "a read-only account cannot download this file");
+            }
+            return Files.newByteChannel(files.path(name), StandardOpenOption.READ);
+        }
+        byte[] content = files.publicContent(name);
+        if (content == null) {
+            throw new AccessDeniedException(name, null, "files that may contain secrets cannot be downloaded");
+        }
+        return new Download(content);
     }
 
     @Override
@@ -129,11 +147,10 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
             @Nullable Channel channel,
             Set<? extends OpenOption> options)
             throws IOException {
-        if (channel instanceof Upload upload && opened != null && opened.getAttribute(CLOSED_BY_CLIENT) != null) {
-            upload.commit();
-        }
-        if (channel != null) {
-            channel.close();
+        try (channel) {
+            if (channel instanceof Upload upload && opened != null && opened.getAttribute(CLOSED_BY_CLIENT) != null) {
+                upload.commit();
+            }
         }
     }
 

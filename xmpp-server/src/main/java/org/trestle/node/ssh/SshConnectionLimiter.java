@@ -2,32 +2,44 @@ package org.trestle.node.ssh;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.sshd.common.SshConstants;
+import org.apache.sshd.common.channel.Channel;
+import org.apache.sshd.common.channel.ChannelListener;
 import org.apache.sshd.common.session.Session;
 import org.apache.sshd.common.session.SessionListener;
 import org.apache.sshd.server.session.ServerSession;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.AddressKey;
 import org.trestle.xmpp.stream.LoginListener;
-import org.trestle.xmpp.stream.StreamCounters.Event;
 
-/** Limits the SSH connections. At a limit the oldest unauthenticated one is closed, so that idle peers cannot lock operators out. */
-final class SshConnectionLimiter implements SessionListener {
+/**
+ * Limits the SSH connections and their channels. At a limit, the address or account that holds the most loses a
+ * connection, so that neither unauthenticated peers nor the idle sessions of an account can lock operators out.
+ */
+final class SshConnectionLimiter implements SessionListener, ChannelListener {
     private static final Logger log = LoggerFactory.getLogger(SshConnectionLimiter.class);
 
-    /** The connection limits: in total, unauthenticated, and unauthenticated per address. */
-    static final int MAX_CONNECTIONS = 64;
-
+    static final int MAX_AUTHENTICATED = 32;
     static final int MAX_UNAUTHENTICATED = 32;
     static final int MAX_UNAUTHENTICATED_PER_ADDRESS = 8;
+
+    /** The limit on shells, commands and transfers, each of which has a thread. */
+    static final int MAX_OPEN_CHANNELS = 32;
 
     private final LoginListener journal;
     /** All connections, oldest first. */
     private final Queue<Session> all = new ConcurrentLinkedQueue<>();
+
+    private final Queue<Channel> channels = new ConcurrentLinkedQueue<>();
 
     SshConnectionLimiter(LoginListener journal) {
         this.journal = journal;
@@ -43,15 +55,54 @@ final class SshConnectionLimiter implements SessionListener {
                 .toList();
         if (sameAddress.size() > MAX_UNAUTHENTICATED_PER_ADDRESS) {
             evict(sameAddress.get(0));
-        } else if (!unauthenticated.isEmpty()
-                && (all.size() > MAX_CONNECTIONS || unauthenticated.size() > MAX_UNAUTHENTICATED)) {
-            evict(unauthenticated.get(0));
+        } else if (unauthenticated.size() > MAX_UNAUTHENTICATED) {
+            evictFromLargestShare(
+                    unauthenticated,
+                    session,
+                    SshConnectionLimiter::address,
+                    Comparator.comparing(Session::getAuthTimeoutStart));
         }
+    }
+
+    @Override
+    public void channelOpenSuccess(Channel channel) {
+        channels.add(channel);
+        List<Session> holders =
+                channels.stream().map(Channel::getSession).filter(all::contains).toList();
+        if (holders.size() > MAX_OPEN_CHANNELS) {
+            evictIdlest(holders, channel.getSession());
+        }
+    }
+
+    @Override
+    public void channelClosed(Channel channel, @Nullable Throwable reason) {
+        channels.remove(channel);
+    }
+
+    private void evictIdlest(List<Session> holders, Session spared) {
+        evictFromLargestShare(
+                holders, spared, Session::getUsername, Comparator.comparing(Session::getIdleTimeoutStart));
+    }
+
+    /**
+     * Closes one connection of the owner that holds the most.
+     *
+     * @param holders the connections, oldest first, once for each unit of the resource that they hold
+     * @param preference orders the connections of owners with equal shares; the first one is closed
+     */
+    private void evictFromLargestShare(
+            List<Session> holders, Session spared, Function<Session, String> owner, Comparator<Session> preference) {
+        Map<String, Long> shares = holders.stream().collect(Collectors.groupingBy(owner, Collectors.counting()));
+        holders.stream()
+                .filter(each -> !each.equals(spared))
+                .min(Comparator.<Session>comparingLong(each -> -shares.getOrDefault(owner.apply(each), 0L))
+                        .thenComparing(preference))
+                .ifPresent(this::evict);
     }
 
     private void evict(Session session) {
         all.remove(session);
-        disconnect(session, "too many connections to this node; try again in a moment");
+        disconnect(session, "too many SSH connections to this node; this one was closed to admit another");
     }
 
     private static String address(Session session) {
@@ -63,11 +114,17 @@ final class SshConnectionLimiter implements SessionListener {
     public void sessionEvent(Session session, Event event) {
         if (event == Event.Authenticated) {
             journal.admitted(SshAuthenticator.peer((ServerSession) session), session.getUsername(), true);
+            List<Session> authenticated =
+                    all.stream().filter(Session::isAuthenticated).toList();
+            if (authenticated.size() > MAX_AUTHENTICATED) {
+                evictIdlest(authenticated, session);
+            }
         }
     }
 
     @Override
     public void sessionClosed(Session session) {
+        channels.removeIf(channel -> session.equals(channel.getSession()));
         all.remove(session);
     }
 

@@ -38,7 +38,9 @@ final class SshEndpoint implements AutoCloseable {
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(30);
 
     private static final int MAX_CHANNELS = 8;
-    private static final int MAX_TRANSFERS = 16;
+
+    /** Exceeds the limit on channels, because the threads of a closed connection end a moment later. */
+    private static final int MAX_TRANSFERS = 2 * SshConnectionLimiter.MAX_OPEN_CHANNELS;
 
     private final SshServer server;
     private final SshConnectionLimiter limiter;
@@ -88,6 +90,7 @@ final class SshEndpoint implements AutoCloseable {
         server.setSubsystemFactories(List.of(sftp(with, transfers)));
         SshConnectionLimiter limiter = new SshConnectionLimiter(with.journal());
         server.addSessionListener(limiter);
+        server.addChannelListener(limiter);
         CoreModuleProperties.SERVER_IDENTIFICATION.set(server, "Trestle");
         CoreModuleProperties.NIO_WORKERS.set(server, 2);
         CoreModuleProperties.AUTH_TIMEOUT.set(server, LOGIN_TIMEOUT);

@@ -36,8 +36,8 @@ import org.trestle.xmpp.stream.LoginListener;
  */
 public final class SshService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
-    /** The maximum number of concurrent shells and commands. */
-    private static final int MAX_THREADS = 48;
+    /** A shell needs a second thread while it runs a command, and the threads of a closed connection end a moment later. */
+    private static final int MAX_THREADS = 3 * SshConnectionLimiter.MAX_OPEN_CHANNELS;
 
     private static final long IDLE_SECONDS = 60;
 

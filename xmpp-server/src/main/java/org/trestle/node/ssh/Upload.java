@@ -23,6 +23,8 @@ final class Upload implements SeekableByteChannel {
     private final String name;
     private final Path temporaryFile;
     private final FileChannel channel;
+    private long writtenBytes;
+    private boolean failed;
 
     Upload(PkiDirectory files, String name) throws IOException, PkiException {
         if (!files.has(name) && files.list().size() >= MAX_FILES) {
@@ -35,18 +37,29 @@ final class Upload implements SeekableByteChannel {
         this.channel = FileChannel.open(temporaryFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    /** Moves the completed upload into place. */
+    /** Moves the upload into place, unless a write has failed or the client has left gaps, as a resumed upload does. */
     void commit() throws IOException {
+        if (failed || writtenBytes < channel.size()) {
+            throw new AccessDeniedException(name, null, "only complete files can be uploaded");
+        }
         channel.force(true);
         files.keep(temporaryFile, name);
     }
 
     @Override
     public int write(ByteBuffer source) throws IOException {
+        boolean failedBefore = failed;
+        failed = true; // Until this write has succeeded.
         if (channel.position() + source.remaining() > MAX_FILE_BYTES) {
             throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }
-        return channel.write(source);
+        int length = source.remaining();
+        while (source.hasRemaining()) {
+            channel.write(source);
+        }
+        writtenBytes += length;
+        failed = failedBefore;
+        return length;
     }
 
     @Override

@@ -1,0 +1,116 @@
+package org.trestle.node.ssh;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.node.pki.PkiDirectory;
+import org.trestle.node.pki.PkiDirectoryTerminal;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.NewFile;
+import org.trestle.node.shell.Terminal;
+
+/**
+ * Stores the files that one command writes, such as a backup, in the file area, because a command cannot write to the
+ * disk of an SSH client. Closing it deletes the files that the command did not finish.
+ */
+final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, AutoCloseable {
+    /** The limit keeps a scheduled backup that is never removed from filling the disk. */
+    static final int MAX_FILES = 20;
+
+    private final PkiDirectory area;
+    private final Terminal terminal;
+    private final List<OutputFile> created = new ArrayList<>();
+
+    CommandOutputFiles(PkiDirectory area, Terminal terminal) {
+        this.area = area;
+        this.terminal = terminal;
+    }
+
+    @Override
+    public NewFile create(String name, boolean replace) throws ConsoleException {
+        if (!area.isName(name)) {
+            throw new ConsoleException("\"" + name + "\" is not a valid file name over SSH: use at most 100 letters, "
+                    + "digits, dots, hyphens and underscores, without a directory");
+        }
+        if (area.has(name) && !replace) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, name + " already exists on this node; choose another name, or add --force");
+        }
+        try {
+            if (!area.isCommandOutput(name)
+                    && area.list().stream().filter(area::isCommandOutput).count() >= MAX_FILES) {
+                throw new ConsoleException(
+                        ErrorCategory.CONFLICT,
+                        "this node already holds " + MAX_FILES
+                                + " backups and support bundles; download them, and remove them with rm in sftp");
+            }
+            OutputFile file = new OutputFile(name, area.temporaryFile());
+            created.add(file);
+            return file;
+        } catch (IOException | PkiException unwritable) {
+            throw unwritable(name, unwritable);
+        }
+    }
+
+    private static ConsoleException unwritable(String name, Exception cause) {
+        return new ConsoleException(name + " cannot be written on this node: " + cause.getMessage(), cause);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (OutputFile file : created) {
+            file.channel.close();
+            Files.deleteIfExists(file.temporaryFile);
+        }
+    }
+
+    private final class OutputFile extends NewFile {
+        private final String name;
+        private final Path temporaryFile;
+        private final FileChannel channel;
+
+        /** Reported by {@link #finish}, because callers take an {@link IOException} for a disconnected operator. */
+        private @Nullable IOException failure;
+
+        OutputFile(String name, Path temporaryFile) throws IOException {
+            this.name = name;
+            this.temporaryFile = temporaryFile;
+            this.channel = FileChannel.open(temporaryFile, StandardOpenOption.WRITE);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+            ByteBuffer source = ByteBuffer.wrap(bytes, offset, length);
+            try {
+                while (failure == null && source.hasRemaining()) {
+                    channel.write(source);
+                }
+            } catch (IOException unwritable) {
+                failure = unwritable;
+            }
+        }
+
+        @Override
+        public String finish() throws IOException, ConsoleException {
+            if (failure != null) {
+                throw unwritable(name, failure);
+            }
+            try {
+                channel.force(true);
+                area.keepCommandOutput(temporaryFile, name);
+            } catch (IOException unwritable) {
+                throw unwritable(name, unwritable);
+            }
+            terminal.err(name + " is stored on this node; download it with sftp or scp, and then remove it\n");
+            return name;
+        }
+    }
+}
