@@ -8,6 +8,8 @@ import org.trestle.auth.accounts.Operators;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
+import org.trestle.node.acme.AcmeCommands;
+import org.trestle.node.acme.AcmeControl;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.cluster.ClusterCommands;
 import org.trestle.node.cluster.ClusterConfig;
@@ -95,6 +97,7 @@ final class Capabilities {
             SupportCommands.Parts support,
             SyslogCommands syslog,
             CertificateUsageCommands certificates,
+            AcmeControl acme,
             Capability hostChecks) {}
 
     static List<Capability> of(Dependencies dependencies) {
@@ -140,6 +143,7 @@ final class Capabilities {
                 new SshCommands(dependencies.ssh()),
                 new PkiCommands(dependencies.settings(), dependencies.files()),
                 dependencies.certificates(),
+                new AcmeCommands(dependencies.acme()),
                 new TurnCapability(dependencies.cluster(), identities, dependencies.turn(), dependencies.refusals()),
                 new DnsCommands(dependencies.dns()),
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
@@ -192,6 +196,7 @@ final class Capabilities {
         all.addAll(SshCommands.definitions());
         all.addAll(PkiCommands.definitions());
         all.addAll(CertificateUsageCommands.definitions());
+        all.addAll(AcmeCommands.definitions());
         all.addAll(TurnCapability.definitions());
         all.addAll(DnsCommands.definitions());
         all.addAll(ProbeCommands.definitions());

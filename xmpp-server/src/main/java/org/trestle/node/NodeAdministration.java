@@ -156,6 +156,7 @@ final class NodeAdministration {
                         new ClusterQuery(cluster),
                         new LocalCertificateUses(services.keys, services.turn),
                         services.queryExecutor),
+                services.acme,
                 monitoring.diagnosis.hostChecks()));
     }
 

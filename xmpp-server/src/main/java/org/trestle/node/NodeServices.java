@@ -11,6 +11,8 @@ import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.acme.AcmeChallengeStore;
+import org.trestle.node.acme.AcmeIssuer;
+import org.trestle.node.acme.AcmeNames;
 import org.trestle.node.acme.AcmeRenewer;
 import org.trestle.node.acme.AcmeStore;
 import org.trestle.node.config.NodeConfig;
@@ -69,12 +71,13 @@ final class NodeServices {
         resolver = new DnsResolver(() -> changes.current().dns(), DnsResolver::readSystemResolvers);
         AcmeStore issued = new AcmeStore(cluster.tables());
         challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
+        AcmeNames acmeNames = new AcmeNames(options.acme(), cluster, settings);
         keys = new NodeCertificates(
                 config,
                 runtime.files,
                 settings,
                 runtime.state,
-                now -> options.acme().enabled() ? issued.identity(now) : null,
+                new AcmeIssuer(options.acme(), issued, acmeNames),
                 timers::now);
         cluster.services(() -> {
             ServerIdentity own = keys.own();
@@ -138,7 +141,7 @@ final class NodeServices {
                 new AcmeRenewer.Parts(
                         options.acme(),
                         cluster,
-                        settings,
+                        acmeNames,
                         issued,
                         challenges,
                         CertificateValidator.of(config),

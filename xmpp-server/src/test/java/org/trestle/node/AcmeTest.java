@@ -3,7 +3,9 @@ package org.trestle.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -18,6 +20,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -27,6 +31,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.shredzone.acme4j.toolbox.AcmeUtils;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
@@ -40,6 +47,7 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.AcmeConfig;
 import org.trestle.node.acme.AcmeConfig.ChallengeType;
+import org.trestle.node.acme.AcmeNames;
 import org.trestle.node.acme.AcmeRenewer;
 import org.trestle.node.acme.AcmeServer;
 import org.trestle.node.acme.AcmeStore;
@@ -47,7 +55,12 @@ import org.trestle.node.acme.HttpChallengeRoute;
 import org.trestle.node.acme.TlsAlpnChallengeService;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.settings.HostedDomain;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 
 /** Tests ACME with two nodes of one cluster and a CA that alternates its validation requests between them. */
 @Timeout(120)
@@ -63,17 +76,22 @@ final class AcmeTest {
     private FakeNode node;
     private AcmeStore rows;
     private AcmeServer ca;
+    private List<Integer> ports;
 
     @BeforeEach
     void start() throws Exception {
         node = new FakeNode(data);
         node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
         node.settings()
-                .add(new org.trestle.node.settings.HostedDomain("bücher.example", null))
+                .add(new HostedDomain("bücher.example", null))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
         rows = new AcmeStore(node.cluster().tables());
-        List<Integer> ports = List.of(listen(), listen());
+        ports = List.of(listen(), listen());
+        startCa();
+    }
+
+    private void startCa() throws Exception {
         ca = new AcmeServer(0, Map.of("http-01", ports, "tls-alpn-01", ports));
         open.add(ca);
     }
@@ -122,12 +140,13 @@ final class AcmeTest {
     }
 
     private AcmeRenewer startAcme(Cluster cluster, ChallengeType way, String... names) {
+        AcmeConfig config =
+                new AcmeConfig(true, URI.create(ca.directory()), List.of("mailto:a@example.com"), List.of(names), way);
         AcmeRenewer acme = new AcmeRenewer(
                 new AcmeRenewer.Parts(
-                        new AcmeConfig(
-                                true, URI.create(ca.directory()), List.of("mailto:a@example.com"), List.of(names), way),
+                        config,
                         cluster,
-                        node.settings(),
+                        new AcmeNames(config, cluster, node.settings()),
                         rows,
                         new AcmeChallengeStore(node.cluster().tables(), this::now),
                         PREFLIGHT,
@@ -236,7 +255,7 @@ final class AcmeTest {
         ca.refused.clear();
         acme.now();
         awaitIssued();
-        assertEquals(List.of(), acme.concerns());
+        await(() -> acme.concerns().isEmpty());
     }
 
     @Test
@@ -261,5 +280,200 @@ final class AcmeTest {
         awaitIssuedAfter(first);
         assertEquals(List.of(), acme.concerns());
         assertEquals(2, count("newAccount"));
+    }
+
+    private List<String> issuedNames() {
+        return issued() == null ? List.of() : HostNames.all(issued().certificate());
+    }
+
+    private void addDomain(String name) throws Exception {
+        node.settings().add(new HostedDomain(name, null)).toCompletableFuture().get(10, TimeUnit.SECONDS);
+    }
+
+    /** Runs a check and waits for its end. */
+    private static void check(AcmeRenewer acme) throws Exception {
+        acme.now().toCompletableFuture().get(60, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void changedDirectoryOrdersOnceDuringARollingRestart() throws Exception {
+        AcmeServer staging = ca;
+        AcmeRenewer notRestarted = startAcme(ChallengeType.AUTO);
+        check(notRestarted);
+        ServerIdentity first = issued();
+        startCa();
+        check(startAcme(fromTheSecond(), ChallengeType.AUTO));
+        ServerIdentity second = issued();
+        assertNotEquals(first, second);
+
+        check(notRestarted);
+        assertEquals(second, issued(), "the node with the old options must not order again");
+        assertEquals(1, staging.log.stream().filter("newOrder"::equals).count());
+        assertTrue(notRestarted.concerns().get(0).remedy().contains("the same trestle.acme options"));
+    }
+
+    @Test
+    void changedDirectoryIsNoticedForACertificateOfAnEarlierRelease() throws Exception {
+        AcmeRenewer before = startAcme(ChallengeType.AUTO);
+        check(before);
+        before.close();
+        ServerIdentity first = issued();
+        byte[] row = new ByteFormat(1).write(out -> {
+            ByteFormat.bytes(out, PemText.write(first.key()));
+            ByteFormat.bytes(out, PemText.write(first.chain().toArray()));
+        });
+        node.cluster()
+                .tables()
+                .commit(Change.of().put(".acme", "certificate", row).build())
+                .toCompletableFuture()
+                .get(10, TimeUnit.SECONDS);
+        AcmeRenewer upgraded = startAcme(ChallengeType.AUTO);
+        check(upgraded);
+        upgraded.close();
+        assertEquals(1, count("newOrder"), "an upgrade orders nothing");
+
+        startCa();
+        ca.unreachable.add("example.com");
+        AcmeRenewer moved = startAcme(ChallengeType.AUTO);
+        check(moved);
+        ca.unreachable.clear();
+        check(moved);
+        assertEquals(1, count("certificate"), "a failed first order does not hide the change");
+    }
+
+    @Test
+    void correctedOptionsSkipTheBackoff() throws Exception {
+        ca.unreachable.add("typo.example.com");
+        AcmeRenewer wrong = startAcme(ChallengeType.AUTO, "typo.example.com");
+        await(() -> !wrong.concerns().isEmpty());
+        wrong.close();
+        startAcme(ChallengeType.AUTO, "example.com");
+        awaitIssued();
+        assertEquals(List.of("example.com"), issuedNames());
+    }
+
+    @Test
+    void addedAndRemovedNamesOrderANewCertificate() throws Exception {
+        List<String> published = new CopyOnWriteArrayList<>();
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO, "Example.com");
+        acme.addNames(() -> published);
+        check(acme);
+        published.add("Join.example.com");
+        check(acme);
+        assertEquals(List.of("example.com", "join.example.com"), issuedNames());
+        published.clear();
+        check(acme);
+        check(acme);
+        assertEquals(List.of("example.com"), issuedNames());
+        assertEquals(3, count("newOrder"));
+    }
+
+    @Test
+    void retriesAFailedDownloadWithoutANewOrder() {
+        ca.failingDownloads.set(1);
+        startAcme(ChallengeType.AUTO);
+        awaitIssued();
+        assertEquals(List.of(1L, 2L), List.of(count("newOrder"), count("certificate")));
+    }
+
+    @Test
+    void anotherNodeRetriesAFailedDownloadWithoutANewOrder() throws Exception {
+        ca.failingDownloads.set(Integer.MAX_VALUE);
+        AcmeRenewer first = startAcme(ChallengeType.AUTO);
+        await(() -> !first.concerns().isEmpty());
+        assertTrue(first.concerns().get(0).message().endsWith("the service is busy"));
+        first.close();
+        ca.failingDownloads.set(0);
+        later = Duration.ofMinutes(11); // Any claim of the first node has expired.
+        check(startAcme(fromTheSecond(), ChallengeType.AUTO));
+        assertNotNull(issued());
+        assertEquals(List.of(1L, 1L), List.of(count("newOrder"), count("finalize")));
+        assertEquals(List.of(), first.concerns());
+    }
+
+    @Test
+    void internalDomainsOfJitsiAreNotOrdered() throws Exception {
+        for (String domain : List.of("meet.example.com", "meet.jitsi")) {
+            Change.Builder change = JitsiInstallations.put(Change.of(), JitsiInstallation.of(domain, false));
+            node.settings().serve(change, List.of(domain, "auth." + domain, "guest." + domain));
+            node.cluster().tables().commit(change.build()).toCompletableFuture().get(10, TimeUnit.SECONDS);
+        }
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
+        check(acme);
+        assertEquals(Set.of("example.com", "xn--bcher-kva.example", "meet.example.com"), Set.copyOf(issuedNames()));
+        assertEquals(List.of(), acme.concerns());
+    }
+
+    @Test
+    void namesThatFailAreOmittedWithAnAlarmAndRetriedWithoutDuplicates() throws Exception {
+        addDomain("chat.internal");
+        addDomain("unpublished.example.com");
+        ca.refused.put("chat.internal", "Cannot issue for \"chat.internal\": not a public suffix");
+        ca.unreachable.add("unpublished.example.com");
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
+        check(acme);
+        assertEquals(List.of("example.com", "xn--bcher-kva.example"), issuedNames());
+        String alarm = acme.concerns().get(0).message();
+        assertTrue(alarm.startsWith("the certificate lacks chat.internal, unpublished.example.com: "), alarm);
+        check(acme);
+        assertEquals(1, count("finalize"));
+
+        ca.unreachable.clear();
+        check(acme);
+        assertTrue(issuedNames().contains("unpublished.example.com"));
+        node.settings().remove("chat.internal").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        check(acme);
+        assertEquals(List.of(), acme.concerns());
+        assertEquals(2, count("finalize"));
+    }
+
+    @Test
+    void renewalKeepsANameThatFailsUntilExpiryIsNear() throws Exception {
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
+        check(acme);
+        ServerIdentity first = issued();
+        ca.unreachable.add("xn--bcher-kva.example");
+        ca.life = Duration.ofDays(365);
+        later = Duration.ofDays(61);
+        check(acme);
+        assertEquals(first, issued());
+        later = Duration.ofDays(76);
+        check(acme);
+        assertEquals(List.of("example.com"), issuedNames());
+    }
+
+    @Test
+    void renewsWithinTheSuggestedWindowAndNamesThePredecessor() throws Exception {
+        ca.renewalWindow = now().plus(Duration.ofDays(70));
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
+        check(acme);
+        String id = AcmeUtils.getRenewalUniqueIdentifier(issued().certificate());
+        check(acme);
+        assertEquals(1, count("renewalInfo " + id), "the client observes Retry-After");
+        assertTrue(acme.status().suggested());
+        later = Duration.ofDays(61);
+        check(acme);
+        assertEquals(1, count("newOrder"), "the window replaces the rule of two thirds");
+
+        // The CA moves the window into the past, as it does before it revokes a certificate.
+        ca.renewalWindow = Instant.EPOCH;
+        ca.life = Duration.ofDays(365);
+        later = Duration.ofDays(62);
+        check(acme);
+        assertEquals(1, count("replaces " + id));
+        check(acme);
+        assertEquals(2, count("newOrder"), "a window that stays in the past does not cause a loop");
+    }
+
+    @Test
+    void commandRenewsAtOnceAndReportsAFailure() throws Exception {
+        AcmeRenewer acme = startAcme(ChallengeType.AUTO);
+        check(acme);
+        ServerIdentity first = issued();
+        acme.renew();
+        assertNotEquals(first, issued());
+        ca.unreachable.add("example.com");
+        String refusal = assertThrows(ConsoleException.class, acme::renew).getMessage();
+        assertTrue(refusal.startsWith("no certificate was issued: example.com (tls-alpn-01): NXDOMAIN"), refusal);
     }
 }

@@ -46,6 +46,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.ServerTls;
+import org.trestle.node.acme.FakeAcme;
 import org.trestle.node.backup.BackupCommands;
 import org.trestle.node.backup.BackupCreator;
 import org.trestle.node.backup.NodeFiles;
@@ -424,6 +425,7 @@ final class FakeNode implements XmppControl, Membership {
                 support,
                 syslog,
                 FakeCertificateUses.of(cluster(), new FakeCluster(second)),
+                new FakeAcme(),
                 new FakeHostChecks(() -> hostFindings)));
         for (Capability each : all) {
             if (each instanceof SupportCommands answering) {

@@ -1,7 +1,11 @@
 package org.trestle.node.acme;
 
 import java.time.Instant;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +21,9 @@ import org.trestle.turn.journal.TerminalEscaper;
 final class AcmeFailure extends Exception {
     private static final long serialVersionUID = 1L;
     private static final int MAX_MESSAGE_CHARS = 1000;
+    private static final Set<String> NAME_REJECTIONS =
+            Set.of("rejectedIdentifier", "unsupportedIdentifier", "malformed", "caa");
+    private static final Pattern NAME = Pattern.compile("[\\w.-]*\\w");
 
     private final String remedy;
     private final transient @Nullable Instant notBefore;
@@ -66,9 +73,46 @@ final class AcmeFailure extends Exception {
                 failed);
     }
 
-    /** Returns whether the CA reports that the account no longer exists. */
+    /** Combines the failures of single names. The remedy is that of the first one. */
+    static AcmeFailure of(String prefix, Collection<AcmeFailure> failures) {
+        return new AcmeFailure(
+                prefix
+                        + failures.stream()
+                                .map(AcmeFailure::getMessage)
+                                .distinct()
+                                .collect(Collectors.joining("; ")),
+                failures.iterator().next().remedy());
+    }
+
+    /**
+     * Returns the names for which the CA refuses an order. A CA lists them in subproblems (RFC 8555 6.7.1), or only
+     * mentions them in its explanation.
+     */
+    static List<String> rejectedNames(AcmeServerException refused, List<String> names) {
+        Set<String> named = new HashSet<>();
+        Problem whole = refused.getProblem();
+        for (Problem part : whole.getSubProblems().isEmpty() ? List.of(whole) : whole.getSubProblems()) {
+            if (NAME_REJECTIONS.contains(kind(part))) {
+                part.getIdentifier()
+                        .ifPresentOrElse(
+                                identifier -> named.add(identifier.getValue()),
+                                () -> NAME.matcher(part.getDetail().orElse(""))
+                                        .results()
+                                        .forEach(word -> named.add(word.group())));
+            }
+        }
+        return names.stream().filter(named::contains).toList();
+    }
+
+    /** Returns whether the same request may succeed later. */
+    static boolean isTemporary(AcmeException failed) {
+        return !(failed instanceof AcmeServerException refused)
+                || Set.of("serverInternal", "rateLimited", "badNonce").contains(kind(refused.getProblem()));
+    }
+
+    /** Returns whether the CA's response to a new order means that the account was deleted or deactivated. */
     static boolean isUnknownAccount(AcmeServerException refused) {
-        return kind(refused.getProblem()).equals("accountDoesNotExist");
+        return Set.of("accountDoesNotExist", "unauthorized").contains(kind(refused.getProblem()));
     }
 
     private static String remedy(AcmeServerException refused) {
@@ -89,7 +133,10 @@ final class AcmeFailure extends Exception {
     private static String remedy(String kind) {
         return switch (kind) {
             case "rateLimited" ->
-                "no action is needed; the order is retried when the certificate authority's rate " + "limit allows it";
+                "no action is needed; the order is retried when the certificate authority's rate limit allows it";
+            case "serverInternal" ->
+                "no action is needed unless the certificate authority's problem persists; \"pki acme renew\" "
+                        + "retries immediately";
             case "rejectedIdentifier", "unsupportedIdentifier", "caa" ->
                 "the certificate authority does not issue certificates for this name; omit it by "
                         + "setting trestle.acme.names, or allow the authority in the CAA record in DNS";
@@ -99,8 +146,8 @@ final class AcmeFailure extends Exception {
                         + "supported; choose another one with trestle.acme.directory";
             default ->
                 "each name must resolve to the nodes, and port 80 (HTTP) or 443 (shared port) must "
-                        + "be publicly reachable; to omit a name, set trestle.acme.names. Send SIGHUP to retry "
-                        + "immediately";
+                        + "be publicly reachable; to omit a name, set trestle.acme.names; \"pki acme renew\" "
+                        + "retries immediately";
         };
     }
 

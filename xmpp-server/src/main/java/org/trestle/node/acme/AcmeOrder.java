@@ -2,18 +2,23 @@ package org.trestle.node.acme;
 
 import java.io.IOException;
 import java.net.URI;
-import java.net.URL;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
-import org.shredzone.acme4j.Account;
+import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.AccountBuilder;
 import org.shredzone.acme4j.Authorization;
+import org.shredzone.acme4j.Certificate;
 import org.shredzone.acme4j.Login;
 import org.shredzone.acme4j.Order;
 import org.shredzone.acme4j.Session;
@@ -21,10 +26,16 @@ import org.shredzone.acme4j.Status;
 import org.shredzone.acme4j.challenge.Http01Challenge;
 import org.shredzone.acme4j.challenge.TlsAlpn01Challenge;
 import org.shredzone.acme4j.challenge.TokenChallenge;
+import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
+import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.shredzone.acme4j.exception.AcmeServerException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.ServerIdentity;
+import org.trestle.node.acme.AcmeStore.FinalizedOrder;
 import org.trestle.node.console.Await;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.Certificates;
@@ -34,13 +45,21 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.shell.ConsoleException;
 
-/** Obtains one certificate from a CA. It blocks for at most {@link #ORDER_TIMEOUT}. */
+/**
+ * Obtains one certificate from a CA. It blocks. The order is replicated before its certificate is requested, so that a
+ * failed download or a crash does not use up the CA's limit on duplicate certificates.
+ */
 final class AcmeOrder {
+    private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
+
     /** The time allowed for a whole order. */
     static final Duration ORDER_TIMEOUT = Duration.ofMinutes(10);
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(3);
+
+    /** The time after which an order whose certificate cannot be downloaded is abandoned. */
+    private static final Duration MAX_FINALIZED_AGE = Duration.ofDays(1);
 
     private final Parts parts;
     private final SecureRandom random = new SecureRandom();
@@ -63,69 +82,186 @@ final class AcmeOrder {
         this.parts = parts;
     }
 
-    /** Orders a certificate for the names and replicates it to all nodes. */
-    void run(List<String> names) throws AcmeFailure, ConsoleException, InterruptedException {
-        String directory = parts.config().directory().toString();
+    static Session session(AcmeConfig config) {
+        Session session = new Session(config.directory());
+        session.networkSettings().setTimeout(REQUEST_TIMEOUT);
+        return session;
+    }
+
+    private String directory() {
+        return parts.config().directory().toString();
+    }
+
+    /**
+     * Obtains a certificate and replicates it to all nodes. No certificate is requested if it would have the same names
+     * as {@link OrderPlan#current}.
+     *
+     * @return the names that were omitted because the CA did not validate them, each with the reason
+     */
+    Map<String, AcmeFailure> run(OrderPlan plan)
+            throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
         try {
-            if (!issue(names, directory)) {
-                Await.done(parts.rows().deleteAccount(), Await.CHANGE_TIMEOUT);
-                issue(names, directory);
-            }
+            Session session = session(parts.config());
+            return resume(session) ? Map.of() : issue(session, plan);
         } catch (AcmeException failed) {
-            throw AcmeFailure.of(failed, directory);
+            throw AcmeFailure.of(failed, directory());
+        } catch (AcmeLazyLoadingException | AcmeProtocolException failed) {
+            throw AcmeFailure.of(
+                    failed.getCause() instanceof AcmeException cause
+                            ? cause
+                            : new AcmeException(failed.getMessage(), failed),
+                    directory());
         } catch (GeneralSecurityException | IOException impossible) {
             throw new IllegalStateException("this Java runtime cannot generate a key", impossible);
         }
     }
 
-    /** Returns false if the cluster's account no longer exists at the CA. */
-    private boolean issue(List<String> names, String directory)
-            throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, GeneralSecurityException,
-                    IOException {
-        boolean known = parts.rows().account(directory) != null;
-        Session session = new Session(parts.config().directory());
-        session.networkSettings().setTimeout(REQUEST_TIMEOUT);
-        Order order;
-        try {
-            order = login(session, directory).newOrder().domains(names).create();
-        } catch (AcmeServerException refused) {
-            if (known && AcmeFailure.isUnknownAccount(refused)) {
-                return false;
+    /** Completes an order that an earlier attempt finalized. Returns false if there is none, or if the CA has lost it. */
+    private boolean resume(Session session)
+            throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, IOException {
+        FinalizedOrder finalized = parts.rows().finalized();
+        if (finalized == null) {
+            return false;
+        }
+        AcmeStore.Account account = parts.rows().account(directory());
+        if (account != null
+                && finalized.directory().equals(directory())
+                && parts.clock().get().isBefore(finalized.at().plus(MAX_FINALIZED_AGE))) {
+            try {
+                Order order = login(session, account)
+                        .bindOrder(URI.create(finalized.location()).toURL());
+                order.fetch();
+                if (Set.of(Status.READY, Status.PROCESSING, Status.VALID).contains(order.getStatus())) {
+                    complete(order, finalized);
+                    return true;
+                }
+            } catch (AcmeException failed) {
+                if (AcmeFailure.isTemporary(failed)) {
+                    throw failed;
+                }
             }
-            throw refused;
         }
-        completeChallenges(order);
-        KeyPair key = Certificates.generate(random);
-        order.waitUntilReady(STEP_TIMEOUT);
-        order.execute(key);
-        if (order.waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
-            throw AcmeFailure.of(
-                    String.join(", ", names), "order", order.getError().orElse(null));
-        }
-        validateAndStore(key, order.getCertificate().getCertificateChain().toArray(), names.get(0));
-        return true;
+        Await.done(parts.rows().deleteFinalized(), Await.CHANGE_TIMEOUT);
+        return false;
     }
 
-    /** Logs in to the cluster's account at this CA, creating the account if necessary. */
-    private Login login(Session session, String directory)
-            throws AcmeException, GeneralSecurityException, IOException, ConsoleException {
-        AcmeStore.Account known = parts.rows().account(directory);
-        if (known != null) {
-            return session.login(URI.create(known.location()).toURL(), known.key());
+    private Map<String, AcmeFailure> issue(Session session, OrderPlan plan)
+            throws AcmeException, AcmeFailure, ConsoleException, PkiException, InterruptedException,
+                    GeneralSecurityException, IOException {
+        Map<String, AcmeFailure> omitted = new LinkedHashMap<>();
+        List<String> names = new ArrayList<>(plan.names());
+        // Each round either returns or removes at least one name.
+        while (!Set.copyOf(names).equals(plan.current())) {
+            Map<String, AcmeFailure> failures = new LinkedHashMap<>();
+            Order order = null;
+            try {
+                order = place(session, names, plan.replaces());
+            } catch (AcmeServerException refused) {
+                AcmeFailure.rejectedNames(refused, names)
+                        .forEach(name -> failures.put(name, AcmeFailure.of(refused, directory())));
+                if (failures.isEmpty()) {
+                    throw refused;
+                }
+            }
+            if (order != null) {
+                failures.putAll(completeChallenges(order));
+                if (failures.isEmpty()) {
+                    finalizeOrder(order, names);
+                    break;
+                }
+            }
+            omitted.putAll(failures);
+            if (!names.removeAll(failures.keySet())
+                    || names.isEmpty()
+                    || !Collections.disjoint(failures.keySet(), plan.required())) {
+                throw AcmeFailure.of("", omitted.values());
+            }
         }
+        return omitted;
+    }
+
+    /** Creates the order with the cluster's account, or with a new account if the CA does not accept that one. */
+    private Order place(Session session, List<String> names, @Nullable X509Certificate replaces)
+            throws AcmeException, ConsoleException, PkiException, GeneralSecurityException, IOException {
+        AcmeStore.Account known = parts.rows().account(directory());
+        if (known != null) {
+            try {
+                return place(login(session, known), names, replaces);
+            } catch (AcmeServerException refused) {
+                if (!AcmeFailure.isUnknownAccount(refused)) {
+                    throw refused;
+                }
+            }
+        }
+        return place(login(session, createAccount(session)), names, null);
+    }
+
+    private static Order place(Login login, List<String> names, @Nullable X509Certificate replaces)
+            throws AcmeException {
+        if (replaces != null
+                && login.getSession().resourceUrlOptional(Resource.RENEWAL_INFO).isPresent()) {
+            try {
+                return login.newOrder().domains(names).replaces(replaces).create();
+            } catch (AcmeServerException | AcmeProtocolException refused) {
+                // The certificate may be marked as replaced already, or lack the authority key identifier.
+                log.debug("ordering without a predecessor: {}", refused.getMessage());
+            }
+        }
+        return login.newOrder().domains(names).create();
+    }
+
+    private static Login login(Session session, AcmeStore.Account account) throws IOException {
+        return session.login(URI.create(account.location()).toURL(), account.key());
+    }
+
+    private AcmeStore.Account createAccount(Session session)
+            throws AcmeException, GeneralSecurityException, ConsoleException, PkiException {
         KeyPair key = Certificates.generate(random);
         AccountBuilder builder = new AccountBuilder().agreeToTermsOfService().useKeyPair(key);
         parts.config().contacts().forEach(builder::addContact);
-        Account made = builder.create(session);
-        URL location = made.getLocation();
-        Await.done(
-                parts.rows().account(new AcmeStore.Account(directory, location.toString(), key)), Await.CHANGE_TIMEOUT);
-        return session.login(location, key);
+        AcmeStore.Account account = new AcmeStore.Account(
+                directory(), builder.create(session).getLocation().toString(), key);
+        Await.done(parts.rows().account(account, parts.clock().get()), Await.CHANGE_TIMEOUT);
+        return account;
     }
 
-    /** Completes the challenge for each name. The challenges are replicated first, so the CA may contact any node. */
-    private void completeChallenges(Order order)
+    private void finalizeOrder(Order order, List<String> names)
+            throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, GeneralSecurityException {
+        order.waitUntilReady(STEP_TIMEOUT);
+        FinalizedOrder finalized = new FinalizedOrder(
+                directory(),
+                order.getLocation().toString(),
+                List.copyOf(names),
+                Certificates.generate(random),
+                parts.clock().get());
+        Await.done(parts.rows().finalized(finalized), Await.CHANGE_TIMEOUT);
+        complete(order, finalized);
+    }
+
+    /** Requests the certificate unless that has been done, and downloads it. */
+    private void complete(Order order, FinalizedOrder finalized)
             throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
+        if (order.getStatus() == Status.READY) {
+            order.execute(finalized.key());
+        }
+        if (order.waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
+            throw AcmeFailure.of(
+                    String.join(", ", finalized.names()),
+                    "order",
+                    order.getError().orElse(null));
+        }
+        Certificate certificate = order.getCertificate();
+        certificate.download();
+        validateAndStore(finalized, certificate.getCertificateChain());
+    }
+
+    /**
+     * Completes the challenge for each name, and returns the names that failed. The challenges are replicated first, so
+     * the CA may contact any node.
+     */
+    private Map<String, AcmeFailure> completeChallenges(Order order)
+            throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
+        Map<String, AcmeFailure> failures = new LinkedHashMap<>();
         List<Authorization> open = new ArrayList<>();
         List<TokenChallenge> offered = new ArrayList<>();
         List<AcmeChallengeStore.Challenge> known = new ArrayList<>();
@@ -140,7 +276,7 @@ final class AcmeOrder {
             }
         }
         if (open.isEmpty()) {
-            return;
+            return failures;
         }
         Await.appliedEverywhere(parts.cluster(), parts.challenges().replace(known));
         try {
@@ -151,12 +287,14 @@ final class AcmeOrder {
                 if (open.get(i).waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
                     TokenChallenge asked = offered.get(i);
                     asked.fetch();
-                    throw AcmeFailure.of(
-                            known.get(i).name(),
-                            asked.getType(),
-                            asked.getError().orElse(null));
+                    String name = known.get(i).name();
+                    failures.put(
+                            name,
+                            AcmeFailure.of(
+                                    name, asked.getType(), asked.getError().orElse(null)));
                 }
             }
+            return failures;
         } finally {
             Await.done(parts.challenges().replace(List.of()), Await.CHANGE_TIMEOUT);
         }
@@ -183,14 +321,16 @@ final class AcmeOrder {
     }
 
     /** Validates the issued certificate like any installed one, and then stores it. */
-    private void validateAndStore(KeyPair key, Object[] chain, String domain) throws AcmeFailure, ConsoleException {
-        byte[] keyPem = PemText.write(key.getPrivate());
-        byte[] chainPem = PemText.write(chain);
+    private void validateAndStore(FinalizedOrder order, List<X509Certificate> chain)
+            throws AcmeFailure, ConsoleException {
+        byte[] keyPem = PemText.write(order.key().getPrivate());
+        byte[] chainPem = PemText.write(chain.toArray());
         Instant now = parts.clock().get();
         try {
             ServerIdentity issued =
                     IdentityFiles.read(new PkiFile("acme.key", keyPem), new PkiFile("acme.crt", chainPem), null, now);
-            List<String> objections = parts.preflight().objections(issued, domain, now);
+            List<String> objections =
+                    parts.preflight().objections(issued, order.names().get(0), now);
             if (!objections.isEmpty()) {
                 throw new AcmeFailure(
                         "clients would reject the issued certificate: " + String.join("; ", objections),
@@ -201,6 +341,9 @@ final class AcmeOrder {
                     "the issued certificate cannot be used: " + unusable.getMessage(),
                     "contact the certificate authority, or choose another one with trestle.acme.directory");
         }
-        Await.appliedEverywhere(parts.cluster(), parts.rows().storeCertificate(keyPem, chainPem));
+        AcmeStore.Origin origin =
+                new AcmeStore.Origin(directory(), order.names(), parts.config().fingerprint(), now);
+        Await.appliedEverywhere(parts.cluster(), parts.rows().storeCertificate(keyPem, chainPem, origin));
+        log.info("obtained a new certificate for {}", order.names());
     }
 }

@@ -1,32 +1,35 @@
 package org.trestle.node.acme;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.util.NetUtil;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.net.HostNames;
-import org.trestle.net.ServerIdentity;
+import org.trestle.node.acme.AcmeStore.Issued;
 import org.trestle.node.acme.AcmeStore.OrderStatus;
 import org.trestle.node.console.Await;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -34,19 +37,31 @@ import org.trestle.node.shell.ConsoleException;
  * the CA's rate limits are not exhausted. The first node to record its order in the replicated state performs it, and
  * the others wait.
  */
-public final class AcmeRenewer implements AutoCloseable {
+public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AcmeRenewer.class);
 
     /** The interval between checks, which bounds how long a new domain waits for its order. */
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(20);
 
     private static final Duration INITIAL_BACKOFF = Duration.ofMinutes(5);
+
+    /** The first backoff of an order that only lacks the download, which counts against no rate limit. */
+    private static final Duration INITIAL_DOWNLOAD_BACKOFF = Duration.ofSeconds(2);
+
     private static final Duration MAX_BACKOFF = Duration.ofHours(24);
     private static final int MAX_DOUBLINGS = 9;
+
+    /** How long {@link #renew} waits for the order. */
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+
+    private static final String SEE_STATUS = "\"pki acme status\" shows its result";
 
     private final Parts parts;
     private final TaskMonitor monitor;
     private final AcmeOrder order;
+    private final RenewalSchedule schedule;
+    private final OrderPlanner planner;
+    private final AtomicBoolean renewalRequested = new AtomicBoolean();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread made = new Thread(task, "acme");
         made.setDaemon(true);
@@ -56,6 +71,18 @@ public final class AcmeRenewer implements AutoCloseable {
 
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant nextCheck = Instant.EPOCH;
+
+    /** The fingerprint of the plan that this node attempted last. */
+    private String lastAttempted = "";
+
+    /** What started a check. */
+    private enum Trigger {
+        TIMER,
+        /** SIGHUP, which skips the backoff. */
+        SIGNAL,
+        /** A command, which also orders a certificate that is not due. */
+        COMMAND
+    }
 
     /**
      * The dependencies.
@@ -67,7 +94,7 @@ public final class AcmeRenewer implements AutoCloseable {
     public record Parts(
             AcmeConfig config,
             Cluster cluster,
-            SharedSettings settings,
+            AcmeNames names,
             AcmeStore rows,
             AcmeChallengeStore challenges,
             CertificateValidator preflight,
@@ -79,6 +106,8 @@ public final class AcmeRenewer implements AutoCloseable {
     public AcmeRenewer(Parts parts, MeterRegistry registry) {
         this.monitor = new TaskMonitor("acme", registry);
         this.parts = parts;
+        this.schedule = new RenewalSchedule(parts.config(), parts.rows());
+        this.planner = new OrderPlanner(parts.config(), parts.names(), schedule);
         this.order = new AcmeOrder(new AcmeOrder.Parts(
                 parts.config(),
                 parts.cluster(),
@@ -89,33 +118,105 @@ public final class AcmeRenewer implements AutoCloseable {
                 parts.clock()));
     }
 
+    /**
+     * Adds the names of another capability to the certificate. A change in them leads to a new order, and a name that
+     * the CA does not validate is omitted with an alarm. Thread-safe.
+     *
+     * @param contributor returns DNS names; it must be thread-safe, and must derive them from the replicated state,
+     *     because nodes that disagree would replace each other's certificates
+     */
+    public void addNames(Supplier<? extends Collection<String>> contributor) {
+        parts.names().add(contributor);
+    }
+
     /** Starts the periodic checks if ACME is enabled. */
     public void begin() {
         if (parts.config().enabled()) {
             issued = parts.rows().watch(parts.renewed());
-            thread.scheduleWithFixedDelay(() -> check(false), 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            thread.scheduleWithFixedDelay(
+                    () -> check(Trigger.TIMER), 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Retries immediately, ignoring the backoff, after an operator has fixed a problem. Thread-safe. */
-    public void now() {
-        if (parts.config().enabled()) {
-            thread.execute(() -> check(true));
-        }
+    /**
+     * Retries immediately, ignoring the backoff, after an operator has fixed a problem. Thread-safe.
+     *
+     * @return a stage that completes when the check has ended; failures are reported as alarms
+     */
+    public CompletionStage<Void> now() {
+        return parts.config().enabled()
+                ? CompletableFuture.runAsync(() -> check(Trigger.SIGNAL), thread)
+                : CompletableFuture.completedFuture(null);
     }
 
-    private void check(boolean ignoreBackoff) {
+    @Override
+    public void renew() throws ConsoleException {
+        if (!parts.config().enabled()) {
+            throw new ConsoleException("ACME is disabled on this node; set trestle.acme.enabled and "
+                    + "trestle.acme.terms-agreed to true, and restart the node");
+        }
+        if (!parts.wanted().getAsBoolean()) {
+            throw new ConsoleException("this node does not use the ACME certificate, because another one is installed "
+                    + "or is named in trestle.tls; \"xmpp certs none\" removes an installed one");
+        }
+        if (!renewalRequested.compareAndSet(false, true)) {
+            throw new ConsoleException(ErrorCategory.BUSY, "an order is in progress; " + SEE_STATUS);
+        }
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        thread.execute(() -> {
+            Exception failure = null;
+            try {
+                attempt(Trigger.COMMAND);
+            } catch (AcmeFailure failed) {
+                failure = new ConsoleException(
+                        "no certificate was issued: " + failed.getMessage() + "; " + failed.remedy());
+            } catch (ConsoleException | PkiException | InterruptedException | RuntimeException failed) {
+                failure = failed;
+            }
+            renewalRequested.set(false);
+            if (failure == null) {
+                result.complete(null);
+            } else {
+                result.completeExceptionally(failure);
+            }
+        });
+        Await.local(result, COMMAND_TIMEOUT, "the order is still in progress; " + SEE_STATUS);
+    }
+
+    @Override
+    public AcmeStatus status() throws ConsoleException {
+        Issued current;
         try {
-            boolean due = ignoreBackoff || !parts.clock().get().isBefore(nextCheck);
+            current = parts.rows().issued(parts.clock().get());
+        } catch (PkiException unusable) {
+            throw new ConsoleException("the stored ACME certificate is unusable: " + unusable.getMessage(), unusable);
+        }
+        boolean enabled = parts.config().enabled();
+        return new AcmeStatus(
+                enabled,
+                parts.config().directory().toString(),
+                parts.names().wanted(),
+                current == null ? List.of() : HostNames.of(current.certificate()),
+                current == null ? null : current.certificate().getNotAfter().toInstant(),
+                current == null || !enabled ? null : schedule.renewAt(current),
+                current != null && schedule.suggested(current) != null,
+                concerns().stream()
+                        .findFirst()
+                        .map(each -> each.message() + "; " + each.remedy())
+                        .orElse(null));
+    }
+
+    private void check(Trigger trigger) {
+        try {
+            boolean due = trigger != Trigger.TIMER || !parts.clock().get().isBefore(nextCheck);
             if (due && parts.cluster().serving() && parts.wanted().getAsBoolean()) {
-                List<String> names = names();
-                if (!names.isEmpty() && isDue(names)) {
-                    order(names, ignoreBackoff);
-                }
+                attempt(trigger);
             }
             if (due) {
-                monitor.succeeded(); // An order that the certificate authority refuses has its own alarm.
+                monitor.succeeded();
             }
+        } catch (AcmeFailure recorded) {
+            monitor.succeeded(); // An order that the certificate authority refuses has its own alarm.
         } catch (ConsoleException | PkiException unusable) {
             nextCheck = parts.clock().get().plus(INITIAL_BACKOFF);
             log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
@@ -130,87 +231,105 @@ public final class AcmeRenewer implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the configured names, or by default the primary domain, the other domains without their own certificate,
-     * and the nodes' host names.
-     */
-    private List<String> names() {
-        if (!parts.config().names().isEmpty()) {
-            return parts.config().names();
-        }
-        Set<String> names = new LinkedHashSet<>();
-        String primary = parts.settings().domain();
-        if (primary == null) {
-            return List.of();
-        }
-        names.add(HostNames.ascii(primary));
-        parts.settings().domains().stream()
-                .filter(domain -> domain.identity() == null)
-                .forEach(domain -> names.add(HostNames.ascii(domain.name())));
-        parts.cluster().status().peers().stream()
-                .map(peer -> peer.client().host())
-                .filter(host -> NetUtil.createByteArrayFromIpAddressString(host) == null)
-                .forEach(host -> names.add(HostNames.ascii(host)));
-        return List.copyOf(names);
-    }
-
-    /** Returns whether the certificate is missing, lacks a name, or has passed two thirds of its validity period. */
-    private boolean isDue(List<String> names) throws PkiException {
+    private @Nullable OrderPlan plan(Trigger trigger) throws PkiException {
         Instant now = parts.clock().get();
-        ServerIdentity present = parts.rows().identity(now);
-        return present == null || !names.stream().allMatch(present::covers) || !now.isBefore(renewal(present));
+        return planner.plan(parts.rows().issued(now), trigger == Trigger.COMMAND, now);
     }
 
-    static Instant renewal(ServerIdentity identity) {
-        X509Certificate certificate = identity.certificate();
-        Instant begin = certificate.getNotBefore().toInstant();
-        Duration validity = Duration.between(begin, certificate.getNotAfter().toInstant());
-        return begin.plus(validity.multipliedBy(2).dividedBy(3));
-    }
-
-    private void order(List<String> names, boolean ignoreBackoff)
-            throws ConsoleException, PkiException, InterruptedException {
-        String self = parts.cluster().self().toString();
-        Instant now = parts.clock().get();
+    /** Orders a certificate if one is needed, no other node is ordering it, and the backoff has passed. */
+    private void attempt(Trigger trigger) throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
+        OrderPlan plan = plan(trigger);
         OrderStatus before = parts.rows().progress();
-        boolean claimedElsewhere = !before.by().equals(self) && now.isBefore(before.until());
-        if (claimedElsewhere || (!ignoreBackoff && now.isBefore(before.next()))) {
+        Instant now = parts.clock().get();
+        String self = parts.cluster().self().toString();
+        if (plan == null) {
+            if (trigger == Trigger.COMMAND) {
+                throw new ConsoleException("there is no name to certify; set a public domain with \"xmpp domain\", "
+                        + "or list the names in trestle.acme.names");
+            }
+            boolean abandoned = now.isAfter(before.next().plus(AcmeOrder.ORDER_TIMEOUT)) && now.isAfter(before.until());
+            if (!before.problem().isEmpty() && (before.by().equals(self) || abandoned)) {
+                // The failed order has become unnecessary, for example because its domain was removed. Other nodes
+                // wait, because the ordering node may have newer options or renewal information.
+                Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+            }
             return;
         }
+        String fingerprint = plan.fingerprint(parts.config().directory().toString());
+        // The backoff of another plan does not apply. It is skipped only once, because nodes may have different plans.
+        boolean newPlan = !fingerprint.equals(before.plan()) && !fingerprint.equals(lastAttempted);
+        if (trigger == Trigger.TIMER && !newPlan && now.isBefore(before.next())) {
+            return;
+        }
+        int failures = newPlan ? 0 : before.failures();
         OrderStatus claim = new OrderStatus(
                 self,
                 now.plus(AcmeOrder.ORDER_TIMEOUT),
-                before.failures(),
+                failures,
                 before.next(),
                 before.problem(),
                 before.remedy(),
+                fingerprint,
                 before.version());
-        if (!Await.done(parts.rows().progress(claim), Await.CHANGE_TIMEOUT).applied()) {
+        boolean claimedElsewhere = !before.by().equals(self) && now.isBefore(before.until());
+        if (claimedElsewhere
+                || !Await.done(parts.rows().progress(claim), Await.CHANGE_TIMEOUT)
+                        .applied()) {
+            if (trigger == Trigger.COMMAND) {
+                throw new ConsoleException(ErrorCategory.BUSY, "another node is placing an order; " + SEE_STATUS);
+            }
             return;
         }
-        if (!isDue(names)) {
-            Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT); // Another node has just obtained it.
-            return;
-        }
-        log.info("ordering a certificate for {} from {}", names, parts.config().directory());
-        try {
-            order.run(names);
-            log.info("obtained a new certificate for {}", names);
-        } catch (AcmeFailure failed) {
-            failed(before.failures(), failed);
+        lastAttempted = fingerprint;
+        OrderPlan confirmed = plan(trigger); // Another node may just have obtained the certificate.
+        if (confirmed == null) {
+            Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+        } else {
+            execute(confirmed, failures);
         }
     }
 
-    private void failed(int failuresBefore, AcmeFailure failed) throws ConsoleException {
+    /** Runs a claimed order, and releases the claim. */
+    private void execute(OrderPlan plan, int failuresBefore)
+            throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
+        log.info(
+                "ordering a certificate for {} from {}: {}",
+                plan.names(),
+                parts.config().directory(),
+                plan.reason().description);
+        Map<String, AcmeFailure> omitted;
+        try {
+            omitted = new LinkedHashMap<>(order.run(plan));
+        } catch (AcmeFailure failed) {
+            recordFailure(failuresBefore, "no certificate was issued by " + authority() + ": ", failed);
+            throw failed;
+        }
+        omitted.keySet().retainAll(parts.names().wanted());
+        if (omitted.isEmpty()) {
+            Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+        } else {
+            recordFailure(
+                    failuresBefore,
+                    "the certificate lacks " + String.join(", ", omitted.keySet()) + ": ",
+                    AcmeFailure.of("", omitted.values()));
+        }
+    }
+
+    private String authority() {
+        return parts.config().directory().getHost();
+    }
+
+    private void recordFailure(int failuresBefore, String prefix, AcmeFailure failed) throws ConsoleException {
         Instant now = parts.clock().get();
-        Duration pause = INITIAL_BACKOFF.multipliedBy(1L << Math.min(failuresBefore, MAX_DOUBLINGS));
+        Duration initial = parts.rows().finalized() == null ? INITIAL_BACKOFF : INITIAL_DOWNLOAD_BACKOFF;
+        Duration pause = initial.multipliedBy(1L << Math.min(failuresBefore, MAX_DOUBLINGS));
         Instant next = now.plus(pause.compareTo(MAX_BACKOFF) < 0 ? pause : MAX_BACKOFF);
         Instant allowed = failed.notBefore();
         if (allowed != null && allowed.isAfter(next)) {
             next = allowed;
         }
-        String problem = String.valueOf(failed.getMessage());
-        log.warn("no certificate was issued: {}; {}. The next attempt is at {}", problem, failed.remedy(), next);
+        String problem = prefix + failed.getMessage();
+        log.warn("{}; {}. The next attempt is at {}", problem, failed.remedy(), next);
         OrderStatus written = parts.rows().progress();
         Await.done(
                 parts.rows()
@@ -221,21 +340,33 @@ public final class AcmeRenewer implements AutoCloseable {
                                 next,
                                 problem,
                                 failed.remedy(),
+                                written.plan(),
                                 written.version())),
                 Await.CHANGE_TIMEOUT);
+        if (pause.compareTo(CHECK_INTERVAL) < 0 && !thread.isShutdown()) {
+            thread.schedule(() -> check(Trigger.TIMER), pause.toMillis(), TimeUnit.MILLISECONDS);
+        }
     }
 
-    /** Returns the CA's error if the last order failed. Thread-safe. */
+    /** Returns the CA's error if the last order failed, and whether this node's options are outdated. Thread-safe. */
     public List<CertificateProblem> concerns() {
+        List<CertificateProblem> concerns = new ArrayList<>();
         OrderStatus last = parts.rows().progress();
-        return !parts.config().enabled() || last.problem().isEmpty()
-                ? List.of()
-                : List.of(new CertificateProblem(
-                        CertificateProblem.Kind.NOT_RENEWED,
-                        "acme",
-                        "no certificate was issued by "
-                                + parts.config().directory().getHost() + ": " + last.problem(),
-                        last.remedy() + " (the next attempt is at " + last.next() + ")"));
+        if (parts.config().enabled() && !last.problem().isEmpty()) {
+            concerns.add(new CertificateProblem(
+                    CertificateProblem.Kind.NOT_RENEWED,
+                    "acme",
+                    last.problem(),
+                    last.remedy() + " (the next attempt is at " + last.next() + ")"));
+        }
+        if (planner.isOutdated()) {
+            concerns.add(new CertificateProblem(
+                    CertificateProblem.Kind.NOT_RENEWED,
+                    "acme-options",
+                    "the certificate was ordered by a node with another trestle.acme.directory or trestle.acme.names",
+                    "give all nodes the same trestle.acme options, and restart them"));
+        }
+        return concerns;
     }
 
     @Override

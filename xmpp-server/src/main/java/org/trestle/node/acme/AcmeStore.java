@@ -1,12 +1,14 @@
 package org.trestle.node.acme;
 
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Instant;
@@ -19,6 +21,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PkiException;
@@ -30,6 +33,9 @@ public final class AcmeStore {
     private static final String ACCOUNT = "account";
     private static final String CERTIFICATE = "certificate";
     private static final String ORDER = "order";
+    private static final String FINALIZED = "finalized";
+
+    /** Earlier releases ignore fields at the end of a row, so fields are appended without changing the version. */
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
     private final Tables tables;
@@ -43,6 +49,62 @@ public final class AcmeStore {
     record Account(String directory, String location, KeyPair key) {}
 
     /**
+     * How a certificate was ordered.
+     *
+     * @param names the names of the order, which the CA may have extended in the certificate
+     * @param options the {@linkplain AcmeConfig#fingerprint options} of the ordering node; empty if they are unknown
+     */
+    record Origin(String directory, List<String> names, String options, Instant obtained) {}
+
+    /** The cluster's current certificate. */
+    record Issued(X509Certificate certificate, Origin origin) {}
+
+    /**
+     * An order for which a certificate has been requested but not yet downloaded. Any node can complete it.
+     *
+     * @param location the URL of the order
+     * @param key the key of the certificate
+     */
+    record FinalizedOrder(String directory, String location, List<String> names, KeyPair key, Instant at) {}
+
+    /** The row of the certificate. Earlier releases stored no origin. */
+    @SuppressWarnings("ArrayRecordComponent") // The rows are never compared.
+    private record CertificateRow(
+            byte[] key, byte[] chain, @Nullable Origin origin) {
+        static CertificateRow decode(Row row) {
+            return FORMAT.read(
+                    row.value(),
+                    in -> new CertificateRow(
+                            ByteFormat.bytes(in),
+                            ByteFormat.bytes(in),
+                            in.available() == 0
+                                    ? null
+                                    : new Origin(
+                                            in.readUTF(),
+                                            readNames(in),
+                                            readText(in),
+                                            Instant.ofEpochMilli(in.readLong()))));
+        }
+
+        byte[] encode() {
+            return FORMAT.write(out -> {
+                ByteFormat.bytes(out, key);
+                ByteFormat.bytes(out, chain);
+                if (origin != null) {
+                    out.writeUTF(origin.directory());
+                    writeText(out, String.join(" ", origin.names()));
+                    writeText(out, origin.options());
+                    out.writeLong(origin.obtained().toEpochMilli());
+                }
+            });
+        }
+
+        ServerIdentity identity(Instant now) throws PkiException {
+            return IdentityFiles.read(new PkiFile("acme.key", key), new PkiFile("acme.crt", chain), null, now);
+        }
+    }
+
+    /**
      * The status of the latest order.
      *
      * @param by the node that performs the order
@@ -50,10 +112,18 @@ public final class AcmeStore {
      * @param failures the number of consecutive failures
      * @param next the earliest time of the next attempt
      * @param problem the CA's error message, or empty if there was no failure
+     * @param plan the {@linkplain OrderPlan#fingerprint plan} that the failures apply to
      */
     record OrderStatus(
-            String by, Instant until, int failures, Instant next, String problem, String remedy, long version) {
-        static final OrderStatus NONE = new OrderStatus("", Instant.EPOCH, 0, Instant.EPOCH, "", "", Change.ABSENT);
+            String by,
+            Instant until,
+            int failures,
+            Instant next,
+            String problem,
+            String remedy,
+            String plan,
+            long version) {
+        static final OrderStatus NONE = new OrderStatus("", Instant.EPOCH, 0, Instant.EPOCH, "", "", "", Change.ABSENT);
     }
 
     public AcmeStore(Tables tables) {
@@ -76,25 +146,69 @@ public final class AcmeStore {
     /** Returns the most recently issued certificate, or null if there is none. */
     public @Nullable ServerIdentity identity(Instant now) throws PkiException {
         Row row = tables.get(TABLE, CERTIFICATE);
+        return row == null ? null : CertificateRow.decode(row).identity(now);
+    }
+
+    /** Returns the most recently issued certificate with its origin, or null if there is none. */
+    @Nullable
+    Issued issued(Instant now) throws PkiException {
+        Row row = tables.get(TABLE, CERTIFICATE);
         if (row == null) {
             return null;
         }
-        List<PkiFile> files = FORMAT.read(
-                row.value(),
-                in -> List.of(
-                        new PkiFile("acme.key", ByteFormat.bytes(in)), new PkiFile("acme.crt", ByteFormat.bytes(in))));
-        return IdentityFiles.read(files.get(0), files.get(1), null, now);
+        CertificateRow stored = CertificateRow.decode(row);
+        X509Certificate certificate = stored.identity(now).certificate();
+        Origin origin = stored.origin();
+        if (origin == null) {
+            // An earlier release obtained the certificate, with the account that is still stored.
+            Account account = account();
+            origin = new Origin(
+                    account == null ? "" : account.directory(),
+                    HostNames.of(certificate).stream().map(HostNames::ascii).toList(),
+                    "",
+                    certificate.getNotBefore().toInstant());
+        }
+        return new Issued(certificate, origin);
     }
 
-    /** Stores a certificate and removes the status of its order. */
-    CompletionStage<Tables.Outcome> storeCertificate(byte[] key, byte[] chain) {
+    /** Stores a certificate and removes its finalized order. */
+    CompletionStage<Tables.Outcome> storeCertificate(byte[] key, byte[] chain, Origin origin) {
         return tables.commit(Change.of()
-                .put(TABLE, CERTIFICATE, FORMAT.write(out -> {
-                    ByteFormat.bytes(out, key);
-                    ByteFormat.bytes(out, chain);
-                }))
-                .delete(TABLE, ORDER)
+                .put(TABLE, CERTIFICATE, new CertificateRow(key, chain, origin).encode())
+                .delete(TABLE, FINALIZED)
                 .build());
+    }
+
+    /** Returns the order whose certificate has not been downloaded, or null if there is none. */
+    @Nullable
+    FinalizedOrder finalized() {
+        Row row = tables.get(TABLE, FINALIZED);
+        return row == null
+                ? null
+                : FORMAT.read(
+                        row.value(),
+                        in -> new FinalizedOrder(
+                                in.readUTF(),
+                                in.readUTF(),
+                                readNames(in),
+                                key(in),
+                                Instant.ofEpochMilli(in.readLong())));
+    }
+
+    CompletionStage<Tables.Outcome> finalized(FinalizedOrder order) {
+        return tables.commit(Change.of()
+                .put(TABLE, FINALIZED, FORMAT.write(out -> {
+                    out.writeUTF(order.directory());
+                    out.writeUTF(order.location());
+                    writeText(out, String.join(" ", order.names()));
+                    writeKey(out, order.key());
+                    out.writeLong(order.at().toEpochMilli());
+                }))
+                .build());
+    }
+
+    CompletionStage<Tables.Outcome> deleteFinalized() {
+        return tables.commit(Change.of().delete(TABLE, FINALIZED).build());
     }
 
     /** Removes the order status, which releases the claim on the order. */
@@ -105,21 +219,34 @@ public final class AcmeStore {
     /** Returns the account at this CA, or null if there is none. */
     @Nullable
     Account account(String directory) {
-        Row row = tables.get(TABLE, ACCOUNT);
-        Account account =
-                row == null ? null : FORMAT.read(row.value(), in -> new Account(in.readUTF(), in.readUTF(), key(in)));
+        Account account = account();
         return account == null || !account.directory().equals(directory) ? null : account;
     }
 
-    CompletionStage<Tables.Outcome> account(Account account) {
-        return tables.commit(Change.of()
-                .put(TABLE, ACCOUNT, FORMAT.write(out -> {
-                    out.writeUTF(account.directory());
-                    out.writeUTF(account.location());
-                    ByteFormat.bytes(out, account.key().getPrivate().getEncoded());
-                    ByteFormat.bytes(out, account.key().getPublic().getEncoded());
-                }))
-                .build());
+    private @Nullable Account account() {
+        Row row = tables.get(TABLE, ACCOUNT);
+        return row == null ? null : FORMAT.read(row.value(), in -> new Account(in.readUTF(), in.readUTF(), key(in)));
+    }
+
+    /** Replaces the account. A certificate without an origin gets one, because {@link #issued} derives it from the account. */
+    CompletionStage<Tables.Outcome> account(Account account, Instant now) throws PkiException {
+        Change.Builder change = Change.of().put(TABLE, ACCOUNT, FORMAT.write(out -> {
+            out.writeUTF(account.directory());
+            out.writeUTF(account.location());
+            writeKey(out, account.key());
+        }));
+        Row row = tables.get(TABLE, CERTIFICATE);
+        CertificateRow stored = row == null ? null : CertificateRow.decode(row);
+        Issued issued = issued(now);
+        if (stored != null && stored.origin() == null && issued != null) {
+            change.put(TABLE, CERTIFICATE, new CertificateRow(stored.key(), stored.chain(), issued.origin()).encode());
+        }
+        return tables.commit(change.build());
+    }
+
+    private static void writeKey(DataOutputStream out, KeyPair key) throws IOException {
+        ByteFormat.bytes(out, key.getPrivate().getEncoded());
+        ByteFormat.bytes(out, key.getPublic().getEncoded());
     }
 
     private static KeyPair key(DataInputStream in) throws IOException {
@@ -128,13 +255,8 @@ public final class AcmeStore {
             PrivateKey secret = keys.generatePrivate(new PKCS8EncodedKeySpec(ByteFormat.bytes(in)));
             return new KeyPair(keys.generatePublic(new X509EncodedKeySpec(ByteFormat.bytes(in))), secret);
         } catch (GeneralSecurityException damaged) {
-            throw new IOException("the stored ACME account key is invalid", damaged);
+            throw new IOException("the stored ACME key is invalid", damaged);
         }
-    }
-
-    /** Deletes the account, so that the next order creates a new one. */
-    CompletionStage<Tables.Outcome> deleteAccount() {
-        return tables.commit(Change.of().delete(TABLE, ACCOUNT).build());
     }
 
     OrderStatus progress() {
@@ -148,8 +270,9 @@ public final class AcmeStore {
                                 Instant.ofEpochMilli(in.readLong()),
                                 in.readInt(),
                                 Instant.ofEpochMilli(in.readLong()),
-                                text(ByteFormat.bytes(in)),
-                                text(ByteFormat.bytes(in)),
+                                readText(in),
+                                readText(in),
+                                in.available() == 0 ? "" : readText(in),
                                 row.version()));
     }
 
@@ -164,14 +287,23 @@ public final class AcmeStore {
                             out.writeLong(progress.until().toEpochMilli());
                             out.writeInt(progress.failures());
                             out.writeLong(progress.next().toEpochMilli());
-                            ByteFormat.bytes(out, progress.problem().getBytes(StandardCharsets.UTF_8));
-                            ByteFormat.bytes(out, progress.remedy().getBytes(StandardCharsets.UTF_8));
+                            writeText(out, progress.problem());
+                            writeText(out, progress.remedy());
+                            writeText(out, progress.plan());
                         }),
                         progress.version())
                 .build());
     }
 
-    private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.UTF_8);
+    private static void writeText(DataOutputStream out, String text) throws IOException {
+        ByteFormat.bytes(out, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String readText(DataInputStream in) throws IOException {
+        return new String(ByteFormat.bytes(in), StandardCharsets.UTF_8);
+    }
+
+    private static List<String> readNames(DataInputStream in) throws IOException {
+        return List.of(readText(in).split(" "));
     }
 }

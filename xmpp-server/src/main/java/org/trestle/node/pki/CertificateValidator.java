@@ -49,9 +49,12 @@ public record CertificateValidator(
         }
     }
 
-    /** Returns a warning if the node's certificate lacks the node's host name, otherwise null. */
+    /**
+     * Returns a warning if the node's certificate lacks the node's host name, otherwise null. The name of a Kubernetes
+     * pod is exempt, because only other nodes use it and no public CA certifies it.
+     */
     public @Nullable String missingName(ServerIdentity own) {
-        return host == null || own.covers(host)
+        return host == null || host.endsWith(".svc") || host.endsWith(".svc.cluster.local") || own.covers(host)
                 ? null
                 : "the certificate " + own.certificateFile() + " is not for " + host + ", the name of this node:"
                         + " browsers that open its pages refuse it, and so do call bridges that are given this name";

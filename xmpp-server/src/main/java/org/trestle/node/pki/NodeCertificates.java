@@ -50,6 +50,11 @@ public final class NodeCertificates {
         /** Returns the issued identity, or null if there is none. */
         @Nullable
         ServerIdentity issued(Instant now) throws PkiException;
+
+        /** Returns whether a domain is deliberately left out of the orders. It keeps the self-signed certificate. */
+        default boolean omits(String domain) {
+            return false;
+        }
     }
 
     public NodeCertificates(
@@ -178,6 +183,7 @@ public final class NodeCertificates {
                 }
             }
         }
+        keepSelfSignedForOmittedDomains(fresh, byDomain);
         if (!fresh.equals(own())) {
             log.info(
                     "now using the certificate {} (valid until {})",
@@ -187,6 +193,23 @@ public final class NodeCertificates {
         keys.replace(fresh, byDomain);
         domains = Map.copyOf(byDomain);
         expiry.due(fresh, byDomain, clock.get()).forEach(warning -> log.warn("{}", warning));
+    }
+
+    /** Programs that were configured to trust the self-signed certificate of an internal domain continue to get it. */
+    private void keepSelfSignedForOmittedDomains(ServerIdentity fresh, Map<String, ServerIdentity> byDomain) {
+        try {
+            if (fresh.equals(issuer.issued(clock.get()))) {
+                for (String domain : served()) {
+                    if (!byDomain.containsKey(domain) && !fresh.covers(domain) && issuer.omits(domain)) {
+                        byDomain.put(domain, selfSigned.identity(names(), published(), clock.get()));
+                    }
+                }
+            }
+        } catch (PkiException unusable) {
+            log.warn(
+                    "internal domains get the node's certificate instead of a self-signed one: {}",
+                    unusable.getMessage());
+        }
     }
 
     /** Checks the certificates. This is slow, so the result is cached. */

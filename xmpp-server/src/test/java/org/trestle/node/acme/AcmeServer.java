@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -35,6 +36,11 @@ import org.trestle.node.pki.TestCa;
 public final class AcmeServer implements AutoCloseable {
     private static final String ERROR = "urn:ietf:params:acme:error:";
 
+    static {
+        // Otherwise each response waits for a delayed acknowledgement.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+    }
+
     private final HttpServer http;
     private final TestCa root;
     private final TestCa lower;
@@ -52,6 +58,15 @@ public final class AcmeServer implements AutoCloseable {
 
     /** The validity period of subsequently issued certificates. */
     public volatile Duration life = Duration.ofDays(90);
+
+    /** The number of certificate downloads to answer with a server error. */
+    public final AtomicInteger failingDownloads = new AtomicInteger();
+
+    /** The names whose challenges fail. */
+    public final Set<String> unreachable = ConcurrentHashMap.newKeySet();
+
+    /** The start of the suggested renewal window, which lasts one day (RFC 9773); null disables renewal information. */
+    public volatile @Nullable Instant renewalWindow;
 
     /** The requests received, in order. */
     public final List<String> log = new CopyOnWriteArrayList<>();
@@ -140,8 +155,19 @@ public final class AcmeServer implements AutoCloseable {
         if (path.equals("/directory")) {
             JSONBuilder directory = new JSONBuilder();
             List.of("newNonce", "newAccount", "newOrder").forEach(each -> directory.put(each, url("/" + each)));
+            if (renewalWindow != null) {
+                directory.put("renewalInfo", url("/renewalInfo"));
+            }
             directory.object("meta").put("termsOfService", url("/terms"));
             send(exchange, 200, "application/json", directory.toString());
+        } else if (path.startsWith("/renewalInfo/")) {
+            log.add("renewalInfo " + path.substring("/renewalInfo/".length()));
+            JSONBuilder info = new JSONBuilder();
+            info.object("suggestedWindow")
+                    .put("start", renewalWindow)
+                    .put("end", renewalWindow.plus(Duration.ofDays(1)));
+            exchange.getResponseHeaders().set("Retry-After", "21600");
+            send(exchange, 200, "application/json", info.toString());
         } else if (path.equals("/newNonce")) {
             exchange.sendResponseHeaders(200, -1);
         } else {
@@ -170,6 +196,9 @@ public final class AcmeServer implements AutoCloseable {
         String payload = signed.getPayload();
         String[] words = path.substring(1).split("/");
         log.add(words[0]);
+        if (words[0].equals("certificate") && failingDownloads.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            throw new Problem("serverInternal", "the service is busy");
+        }
         switch (words[0]) {
             case "newAccount" -> account(exchange, JSON.parse(payload), key);
             case "newOrder" -> order(exchange, JSON.parse(payload), String.valueOf(known));
@@ -216,6 +245,7 @@ public final class AcmeServer implements AutoCloseable {
     }
 
     private void order(HttpExchange exchange, JSON wish, String account) throws Problem, IOException {
+        wish.get("replaces").map(JSON.Value::asString).ifPresent(id -> log.add("replaces " + id));
         List<String> names = new ArrayList<>();
         for (JSON.Value each : wish.get("identifiers").asArray()) {
             String name = each.asObject().get("value").asString();
@@ -287,6 +317,9 @@ public final class AcmeServer implements AutoCloseable {
             String thumbprint = key.calculateBase64urlEncodedThumbprint("SHA-256");
             String token = token(order, name);
             try {
+                if (unreachable.contains(name)) {
+                    throw new Problem("dns", "NXDOMAIN looking up A for " + name);
+                }
                 check.validate(type, name, token, token + "." + thumbprint);
                 order.status.put(name, "valid");
             } catch (Problem wrong) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.HostNames;
+import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
@@ -80,6 +82,42 @@ final class NodeCertificatesTest {
         keys.renew(state);
         List<String> names = HostNames.of(keys.own().chain().get(0));
         assertTrue(names.containsAll(List.of("example.com", "example.net")), names.toString());
+    }
+
+    @Test
+    void internalDomainKeepsTheSelfSignedCertificateAndAPodNameRaisesNoAlarm() throws Exception {
+        TestCa ca = TestCa.root("Root").intermediate("Issuer");
+        TestCa.Issued leaf = ca.issue(new TestCa.CertificateSpec("CN=issued", "example.com"));
+        ServerIdentity issued = IdentityFiles.read(
+                new PkiFile("acme.key", leaf.keyPem()),
+                new PkiFile("acme.crt", PemText.write(leaf.holder(), ca.certificate())),
+                null,
+                Instant.now());
+        done(settings.add(new HostedDomain("auth.example.com", null)));
+        Path file =
+                Files.writeString(data.resolve("node.conf"), "trestle.node.address = calls-0.calls-nodes.default.svc");
+        NodeCertificates.Issuer issuer = new NodeCertificates.Issuer() {
+            @Override
+            public ServerIdentity issued(Instant now) {
+                return issued;
+            }
+
+            @Override
+            public boolean omits(String domain) {
+                return domain.startsWith("auth.");
+            }
+        };
+        keys = new NodeCertificates(
+                NodeConfig.read(ConfigFile.read(file), data),
+                PkiDirectory.in(data),
+                settings,
+                state,
+                issuer,
+                Instant::now);
+        keys.renew(state);
+        assertEquals("CN=issued", shownFor("example.com"));
+        assertEquals("CN=example.com", shownFor("auth.example.com"));
+        assertEquals(List.of(), keys.problems());
     }
 
     private String shownFor(String domain) throws Exception {

@@ -1,0 +1,66 @@
+package org.trestle.node.acme;
+
+import java.util.List;
+import org.trestle.node.acme.AcmeControl.AcmeStatus;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Schema;
+import org.trestle.node.shell.ConsoleException;
+
+/** The {@code pki acme} commands. */
+public final class AcmeCommands implements Capability {
+    private static final Fields<AcmeStatus> STATUS = Fields.<AcmeStatus>of()
+            .with("Enabled", "enabled", Schema.FLAG, AcmeStatus::enabled)
+            .with("Directory", "directory", Schema.TEXT, AcmeStatus::directory)
+            .with("Names to order", "wanted", Schema.list(Schema.TEXT), AcmeStatus::wanted)
+            .with("Certified names", "names", Schema.list(Schema.TEXT), AcmeStatus::names)
+            .optional("Expires", "expires", Schema.TEXT, AcmeStatus::expires)
+            .optional("Renewal", "renewal", Schema.TEXT, AcmeStatus::renewal)
+            .with("Suggested by the CA", "renewalSuggested", Schema.FLAG, AcmeStatus::suggested)
+            .optional("Problem", "problem", Schema.TEXT, AcmeStatus::problem);
+
+    private final AcmeControl acme;
+
+    public AcmeCommands(AcmeControl acme) {
+        this.acme = acme;
+    }
+
+    @Override
+    public String name() {
+        return "ACME";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<AcmeCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "pki acme status",
+                        "",
+                        "shows the names, the expiry and the renewal time of the ACME certificate",
+                        STATUS,
+                        (commands, request) -> commands.acme.status()),
+                CommandDefinition.change(
+                        "pki acme renew",
+                        "",
+                        "orders a new ACME certificate immediately, and waits for the result",
+                        (commands, request) -> commands.renew()));
+    }
+
+    private Confirmation renew() throws ConsoleException {
+        acme.renew();
+        AcmeStatus status = acme.status();
+        String obtained =
+                "obtained a certificate for " + String.join(", ", status.names()) + ", valid until " + status.expires();
+        if (status.problem() != null) {
+            throw new ConsoleException(obtained + ", but " + status.problem());
+        }
+        return Confirmation.of(obtained);
+    }
+}

@@ -1,0 +1,112 @@
+package org.trestle.node.acme;
+
+import io.netty.util.NetUtil;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.net.HostNames;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+
+/** Selects the DNS names of the cluster's certificate. All names are in lower-case ASCII. Thread-safe. */
+public final class AcmeNames {
+    /** The suffixes of Jitsi's Docker images and of Kubernetes, which exist in no DNS zone that a CA can query. */
+    private static final List<String> INTERNAL_SUFFIXES = List.of(".jitsi", ".svc", ".svc.cluster.local");
+
+    /** The suffixes of names that only a private CA certifies. */
+    private static final List<String> PRIVATE_SUFFIXES =
+            List.of(".internal", ".local", ".localhost", ".localdomain", ".lan", ".home", ".corp", ".home.arpa");
+
+    /** The subdomains that Jitsi Meet uses as XMPP domains without publishing them in DNS. */
+    private static final List<String> JITSI_LABELS = List.of("auth", "guest", "recorder", "hidden");
+
+    private final AcmeConfig config;
+    private final Cluster cluster;
+    private final SharedSettings settings;
+    private final List<Supplier<? extends Collection<String>>> contributors = new CopyOnWriteArrayList<>();
+
+    public AcmeNames(AcmeConfig config, Cluster cluster, SharedSettings settings) {
+        this.config = config;
+        this.cluster = cluster;
+        this.settings = settings;
+    }
+
+    void add(Supplier<? extends Collection<String>> contributor) {
+        contributors.add(contributor);
+    }
+
+    /**
+     * Returns the names that the certificate should have: the configured ones or, by default, the domains without their
+     * own certificate and the nodes' host names. The contributed names follow in both cases.
+     */
+    List<String> wanted() {
+        Set<String> names = new LinkedHashSet<>(configured());
+        if (names.isEmpty()) {
+            String primary = settings.domain();
+            if (primary == null) {
+                return List.of();
+            }
+            List<String> found = new ArrayList<>(List.of(primary));
+            settings.domains().stream()
+                    .filter(domain -> domain.identity() == null)
+                    .forEach(domain -> found.add(domain.name()));
+            cluster.status().peers().forEach(peer -> found.add(peer.client().host()));
+            found.stream()
+                    .filter(name -> !isAddress(name) && !isInternal(name))
+                    .forEach(name -> names.add(HostNames.ascii(name)));
+        }
+        contributors.stream()
+                .flatMap(contributor -> contributor.get().stream())
+                .filter(name -> !isAddress(name))
+                .forEach(name -> names.add(HostNames.ascii(name)));
+        return List.copyOf(names);
+    }
+
+    /** Returns the names without which a certificate is useless: the configured ones, or a public primary domain. */
+    List<String> required() {
+        String primary = settings.domain();
+        if (!config.names().isEmpty() || primary == null) {
+            return configured();
+        }
+        return hasSuffix(primary, PRIVATE_SUFFIXES) || isInternal(primary)
+                ? List.of()
+                : List.of(HostNames.ascii(primary));
+    }
+
+    /**
+     * Returns whether a name is an internal domain of a Jitsi Meet installation that an order should keep if the current
+     * certificate has it, because Jicofo may be verifying it.
+     */
+    boolean isRetained(String name) {
+        return config.names().isEmpty() && isJitsiSubdomain(name);
+    }
+
+    /** Returns whether a name is used only between programs, and is therefore not ordered unless it is configured. */
+    public boolean isInternal(String name) {
+        return name.indexOf('.') < 0 || hasSuffix(name, INTERNAL_SUFFIXES) || isJitsiSubdomain(name);
+    }
+
+    private boolean isJitsiSubdomain(String name) {
+        String ascii = HostNames.ascii(name);
+        return JitsiInstallations.all(cluster.tables()).stream()
+                .flatMap(installation -> JITSI_LABELS.stream().map(installation::service))
+                .anyMatch(domain -> HostNames.ascii(domain).equals(ascii));
+    }
+
+    private List<String> configured() {
+        return config.names().stream().map(HostNames::ascii).distinct().toList();
+    }
+
+    private static boolean hasSuffix(String name, List<String> suffixes) {
+        return suffixes.stream().anyMatch(HostNames.ascii(name)::endsWith);
+    }
+
+    private static boolean isAddress(String name) {
+        return NetUtil.createByteArrayFromIpAddressString(name) != null;
+    }
+}

@@ -1,0 +1,43 @@
+package org.trestle.node.acme;
+
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What to order, and why.
+ *
+ * @param names the names to request
+ * @param required the names that must be validated; any other name is omitted if the CA does not validate it
+ * @param current the names of the current certificate if only a difference in names justifies the order, otherwise empty
+ * @param replaces the current certificate if the same CA issued it (RFC 9773 section 5)
+ */
+record OrderPlan(
+        Reason reason,
+        List<String> names,
+        Set<String> required,
+        Set<String> current,
+        @Nullable X509Certificate replaces) {
+
+    /** The reason for an order. */
+    enum Reason {
+        MISSING("the cluster has no certificate"),
+        DIRECTORY_CHANGED("trestle.acme.directory has changed"),
+        REQUESTED("an operator requested it"),
+        RENEWAL("the renewal is due"),
+        NAMES_CHANGED("the names have changed");
+
+        final String description;
+
+        Reason(String description) {
+            this.description = description;
+        }
+    }
+
+    /** Returns a text that differs between two plans if the failure of one says nothing about the other. */
+    String fingerprint(String directory) {
+        return directory + " " + new TreeSet<>(names) + (reason == Reason.NAMES_CHANGED ? " names" : "");
+    }
+}
