@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.LongTermKey;
@@ -24,10 +26,14 @@ final class RelayedCall implements AutoCloseable {
     private static final int HEADER = 20;
     private static final int UDP = 17 << 24;
     private static final int CHALLENGE = 401;
+    private static final int IPV4 = 1;
+    private static final int MAGIC_COOKIE = 0x2112A442;
 
     private static final SecureRandom RANDOM = new SecureRandom();
     private final Socket socket;
     private int code;
+    private int nextChannel = 0x4000;
+    private @Nullable Login login;
     private @Nullable InetSocketAddress alternate;
 
     private RelayedCall(Socket socket) {
@@ -42,7 +48,8 @@ final class RelayedCall implements AutoCloseable {
         if (code(challenge) != CHALLENGE) {
             throw new IOException("an Allocate without credentials was answered with " + code(challenge));
         }
-        call.judge(call.ask(allocate(new Login(challenge, user, password))));
+        call.login = new Login(challenge, user, password);
+        call.judge(call.ask(allocate(call.login)));
         return call;
     }
 
@@ -106,6 +113,24 @@ final class RelayedCall implements AutoCloseable {
             alternate =
                     new InetSocketAddress(InetAddress.getByAddress(host), (address[2] & 0xff) << 8 | address[3] & 0xff);
         }
+    }
+
+    /** Binds a channel to a port of 127.0.0.1, which sends nothing to that port. Returns the error code, or 0. */
+    int bindChannelToLoopback(int port) throws IOException {
+        ByteBuf peer = Unpooled.buffer()
+                .writeShort(IPV4)
+                .writeShort(port ^ (MAGIC_COOKIE >>> 16))
+                .writeInt(0x7f000001 ^ MAGIC_COOKIE);
+        StunWriter writer = new StunWriter();
+        writer.begin(
+                        Unpooled.buffer(),
+                        StunMethod.CHANNEL_BIND.type(StunClass.REQUEST),
+                        RANDOM.nextInt(),
+                        RANDOM.nextLong())
+                .number(AttributeType.CHANNEL_NUMBER, nextChannel++ << 16)
+                .value(AttributeType.XOR_PEER_ADDRESS, ByteBufUtil.getBytes(peer));
+        Objects.requireNonNull(login).write(writer);
+        return code(ask(writer.end()));
     }
 
     /** Returns the error code, or 0 if the allocation succeeded. */

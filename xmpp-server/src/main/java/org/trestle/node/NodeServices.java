@@ -88,6 +88,7 @@ final class NodeServices {
         turn = new TurnService(new TurnService.Dependencies(
                 config,
                 options.turn(),
+                options.ssh().port(),
                 cluster,
                 turnTables,
                 relays,

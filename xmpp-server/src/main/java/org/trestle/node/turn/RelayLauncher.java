@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,11 +58,25 @@ public final class RelayLauncher {
                 listen.shared(), ListenAddresses.of(List.of(listen.address())).addresses());
     }
 
+    /** Returns the ports of the node's other services, which no client may reach through the relay. */
+    private Set<Integer> servicePorts() {
+        NodeConfig.Listen listen = parts.node().listen();
+        return Stream.of(
+                        listen.client(),
+                        listen.component(),
+                        listen.cluster(),
+                        listen.shared(),
+                        listen.web(),
+                        listen.http(),
+                        parts.sshPort())
+                .filter(port -> port != 0)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
     /** Starts a relay with the settings in {@code now}. */
     NodeRelay relay(TurnState now, String realm, AlternateServers alternates) throws ConsoleException {
         RelayPlan plan = plan(now);
         check(plan, null);
-        NodeConfig.Listen listen = parts.node().listen();
         CompletionStage<NodeRelay> starting = NodeRelay.start(
                 plan,
                 new NodeRelay.Dependencies(
@@ -69,7 +85,7 @@ public final class RelayLauncher {
                         alternates,
                         journal,
                         identity.keys(),
-                        Set.of(listen.client(), listen.component(), listen.cluster(), listen.shared()),
+                        servicePorts(),
                         parts.relays()::relayedPorts));
         NodeRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
         TurnConfig config = parts.config();

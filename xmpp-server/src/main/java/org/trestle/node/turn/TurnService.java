@@ -52,11 +52,13 @@ public final class TurnService implements TurnControl {
      * The dependencies of the service.
      *
      * @param config the relay's options
+     * @param sshPort the node's SSH port, which the relay must not reach; 0 if there is none
      * @param fallback the node's identity, which TLS uses if the relay has none of its own
      */
     public record Dependencies(
             NodeConfig node,
             TurnConfig config,
+            int sshPort,
             Cluster cluster,
             TurnTables tables,
             ClusterRelays relays,
