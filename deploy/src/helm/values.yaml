@@ -27,5 +27,16 @@ hostNetwork: false
 # The type of the Service for clients and call bridges: ClusterIP, NodePort or LoadBalancer.
 service: ClusterIP
 
-# Additional configuration for every node, in the format of reference.conf.
+# The annotations of that Service, with which cloud providers configure their load balancers.
+serviceAnnotations: {}
+
+# For a NodePort or LoadBalancer Service. "Local" preserves the addresses of clients, which the limits per address and the logs need;
+# only hosts that run a pod then accept connections. "Cluster" replaces them with the addresses of the hosts.
+externalTrafficPolicy: Local
+
+# The networks of a load balancer that sends PROXY protocol headers to all ports of the Service, such as ["10.0.128.0/24"]. They must
+# not contain the addresses of the Kubernetes hosts, because the health probes come from there without a header.
+proxyProtocol: []
+
+# Additional configuration for every node, in the format of reference.conf. A change restarts the pods one at a time.
 configuration: ""

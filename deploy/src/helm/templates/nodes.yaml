@@ -13,6 +13,9 @@ spec:
   template:
     metadata:
       labels: {{- include "trestle.labels" . | nindent 8 }}
+      annotations:
+        # A node reads its configuration only at startup, so a change must restart the pods, one at a time.
+        checksum/configuration: {{ print (include "trestle.configuration" .) (.Files.Get "pod") | sha256sum | quote }}
     spec:
       # Allows time to drain sessions and calls to other nodes, and then to shut down.
       terminationGracePeriodSeconds: 120

@@ -16,8 +16,14 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "trestle.labels" . | nindent 4 }}
+  {{- with .Values.serviceAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   type: {{ .Values.service }}
+  {{- if ne .Values.service "ClusterIP" }}
+  externalTrafficPolicy: {{ .Values.externalTrafficPolicy | default "Local" }}
+  {{- end }}
   selector: {{- include "trestle.labels" . | nindent 4 }}
   ports:
     - {name: client, port: 5222}

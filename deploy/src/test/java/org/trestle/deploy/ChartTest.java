@@ -1,6 +1,8 @@
 package org.trestle.deploy;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -78,10 +80,28 @@ final class ChartTest {
                 "hostNetwork=true",
                 "service=LoadBalancer",
                 "storage.class=fast",
+                "proxyProtocol[0]=10.0.128.0/24",
+                "serviceAnnotations.proxied=yes",
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
         assertValid(full);
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
         assertFalse(full.contains("kind: Secret"), "the certificate is there already");
+        assertTrue(full.contains("proxy-protocol { client = [\"10.0.128.0/24\"], "), full);
+        assertTrue(full.contains("externalTrafficPolicy: Local"), full);
+    }
+
+    @Test
+    void changedConfigurationRestartsThePodsButMoreNodesDoNot() throws Exception {
+        String before = checksum(render(LEAST));
+        assertEquals(before, checksum(render(with("nodes=5"))));
+        assertNotEquals(before, checksum(render(with("configuration=trestle.log.level = debug"))));
+    }
+
+    private static String checksum(String rendered) {
+        return rendered.lines()
+                .filter(line -> line.contains("checksum/configuration"))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

@@ -1,0 +1,15 @@
+{{- define "trestle.configuration" -}}
+trestle {
+  domain = {{ required "domain: which XMPP domain is it to serve?" .Values.domain | quote }}
+  node.name = ${POD}
+  node.address = ${POD}.{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc
+  turn.relay-address = ${ADDRESS}
+  tls { key = tls.key, certificate = tls.crt }
+  {{- with .Values.proxyProtocol }}
+  proxy-protocol { client = {{ toJson . }}, component = {{ toJson . }}, web = {{ toJson . }} }
+  {{- end }}
+}
+{{- with .Values.configuration }}
+{{ . }}
+{{- end }}
+{{- end }}
