@@ -32,6 +32,7 @@ final class TokenCommands {
     private static final String GUESTS = "--guests";
     private static final String TENANTS = "--tenants";
     private static final int MAX_STORED_KEY_BYTES = 40 << 10;
+    private static final Pattern KEY_LOCATION = Pattern.compile("(?i)https?://|\\.(json|pem|crt|pub)[\"']?$");
     private static final Pattern URL_START = Pattern.compile("(?i)(https?|ftp|file)://");
 
     private final Cluster cluster;
@@ -96,6 +97,11 @@ final class TokenCommands {
                 return new TokenSettings(issuer, KeyType.KEY, storable(encode(keys)), guests, tenants);
             }
             String secret = named == null ? typed : SecretFileParser.of(file, "token secret", named);
+            if (KEY_LOCATION.matcher(secret).find()) {
+                throw new ConsoleException(
+                        "the token secret looks like the location of a key, which is not secret; give "
+                                + "the file or the complete HTTPS URL as the last argument. Nothing was changed");
+            }
             return new TokenSettings(issuer, KeyType.SECRET, storable(secret), guests, tenants);
         } catch (KeyFormatException unusable) {
             throw new ConsoleException(

@@ -407,6 +407,18 @@ final class JitsiLobbyTest {
     }
 
     @Test
+    void aParticipantCannotInviteAnybodyPastTheLobby() throws Exception {
+        sets(field("membersonly", "true"), field("allowinvites", "true"));
+        invites(bob);
+        bob.expect();
+        enter(bob, ROOM, nick(bob), named("N"));
+        until(bob, ROOM + "/" + nick(bob));
+        String invitation = "<x xmlns='" + MUC + "#user'><invite to='" + carol.jid + "'/></x>";
+        RoomFixture.sends(bob, Message.Type.NORMAL, ROOM.toString(), invitation);
+        RoomFixture.assertRefused(Condition.FORBIDDEN, RoomFixture.reads(bob, "<error"));
+    }
+
+    @Test
     void aBreakoutRoomIsNoWayAroundTheLobby() throws Exception {
         sets(field("membersonly", "true"));
         BareJid room = breakoutRoom();

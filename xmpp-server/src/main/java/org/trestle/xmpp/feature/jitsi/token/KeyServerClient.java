@@ -28,12 +28,17 @@ final class KeyServerClient {
     /** The stage never fails. */
     CompletionStage<KeyLookup> find(String server, @Nullable String id) {
         URI keySet = URI.create(server);
-        if (id == null || cache.contains(keySet)) {
+        if (id == null || hasKey(cache.cached(keySet), id)) {
             return inKeySet(keySet, id);
         }
         return USUAL_KEY_SET.matcher(server).matches()
                 ? either(inKeySet(keySet, id), () -> inDirectory(server, id))
                 : either(inDirectory(server, id), () -> inKeySet(keySet, id));
+    }
+
+    private static boolean hasKey(@Nullable KeyLookup keySet, String id) {
+        return keySet instanceof KeyLookup.Found found
+                && found.keys().keys().stream().anyMatch(key -> id.equals(key.id()));
     }
 
     /** Reports the failure of the first lookup if both fail. */

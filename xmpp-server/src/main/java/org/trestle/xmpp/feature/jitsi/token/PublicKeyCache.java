@@ -54,11 +54,13 @@ final class PublicKeyCache {
         this.nanos = nanos;
     }
 
-    /** Returns whether the last answer for this URL contained keys. */
-    boolean contains(URI address) {
+    /** Returns the keys that were last found at this URL, whatever their age, or null. */
+    @Nullable
+    KeyLookup cached(URI address) {
         lock.lock();
         try {
-            return found.containsKey(address);
+            Entry known = found.get(address);
+            return known == null ? null : known.result();
         } finally {
             lock.unlock();
         }

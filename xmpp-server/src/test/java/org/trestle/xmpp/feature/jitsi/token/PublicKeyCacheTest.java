@@ -95,6 +95,18 @@ final class PublicKeyCacheTest {
     }
 
     @Test
+    void aKeySetAtADirectorysUrlDoesNotHideTheDirectory() throws Exception {
+        KeyServerClient client = new KeyServerClient(cache);
+        String url = "https://keys.test/server";
+        KeyLookup inDirectory = answer(client.find(url, "a").toCompletableFuture(), key("a"));
+        CompletableFuture<KeyLookup> login = client.find(url, "b").toCompletableFuture();
+        downloads.get(1).complete(ABSENT);
+        KeyLookup inKeySet = answer(login, key("b"));
+        assertEquals(inDirectory, result(client.find(url, "a").toCompletableFuture()));
+        assertEquals(inKeySet, result(client.find(url, "b").toCompletableFuture()));
+    }
+
+    @Test
     void anUnknownIdRefreshesAKeySetAtALimitedRate() throws Exception {
         KeyServerClient client = new KeyServerClient(cache);
         String url = "https://keys.test/jwks.json";
