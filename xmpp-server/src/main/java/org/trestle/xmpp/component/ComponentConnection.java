@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.DuplicateFilter;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaOrigin;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -124,8 +125,8 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     @Override
-    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
-        if (!super.write(stanza, source, copy)) {
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        if (!super.write(stanza, source, copy, origin)) {
             return false;
         }
         unwritten.add(stanza, source);
@@ -158,7 +159,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
 
     /** Reroutes the unwritten stanzas once nothing more can be written to the socket. */
     private void finish() {
-        if (!finished && (isClosed() || isHalfClosed()) && (disconnected || unwritten.isEmpty())) {
+        if (!finished && !isOpen() && (disconnected || unwritten.isEmpty())) {
             finished = true;
             unwritten.drain((stanza, source) -> components.delivery().rerouteUnwritten(stanza, source, id()));
         }
@@ -193,7 +194,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     @Override
-    protected void ping() {
+    public void ping() {
         deliver(Iq.of(Iq.Type.GET, server, domain, "alive-" + ++pings, PING), null);
     }
 

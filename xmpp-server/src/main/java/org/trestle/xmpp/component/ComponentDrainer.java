@@ -89,7 +89,7 @@ public final class ComponentDrainer {
     private @Nullable ComponentConnection next() {
         TreeMap<String, ComponentConnection> oldest = new TreeMap<>();
         for (Endpoint endpoint : endpoints.all()) {
-            if (endpoint instanceof ComponentConnection connection && !connection.isHalfClosed()) {
+            if (endpoint instanceof ComponentConnection connection && connection.isOpen()) {
                 oldest.merge(
                         connection.address().domain(),
                         connection,

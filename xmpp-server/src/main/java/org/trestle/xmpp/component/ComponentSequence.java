@@ -55,7 +55,7 @@ final class ComponentSequence {
 
     /** Defers the acknowledgement of the stanza being handled until {@code written} completes. */
     void deferAckUntil(CompletionStage<?> written) {
-        pendingCommits.add(count, written, connection);
+        pendingCommits.add(count, written, connection::onLoop);
     }
 
     void handleRequest(Iq request) {

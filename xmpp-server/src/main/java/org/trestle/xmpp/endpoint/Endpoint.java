@@ -11,8 +11,6 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
@@ -31,21 +29,25 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     /** The result of delivering a stanza to an endpoint. */
     public enum Delivery {
         /** The endpoint has accepted the stanza. */
-        TAKEN,
+        ACCEPTED,
         /** There is no room for a stanza that cannot be refused. */
         FULL,
-        /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be told. */
+        /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be notified. */
         REFUSED,
         /** The stream has closed, and the stanza was not written. */
         CLOSED
     }
 
+    /** The states of an endpoint, in the order in which it can pass through them. */
+    private enum State {
+        OPEN,
+        /** The server has ended its side of the stream, and only handles the peer's in-flight stanzas. */
+        HALF_CLOSED,
+        CLOSED
+    }
+
     /** The prefix of a component's {@link #audience}. No session ID contains it. */
     public static final String COMPONENT_AUDIENCE = "@";
-
-    private static final StreamError OUT_OF_MEMORY = StreamError.of(
-            StreamError.Condition.RESOURCE_CONSTRAINT,
-            "the server is short of memory, and too much is queued for this session; connect again");
 
     private final String id;
     private final Priority priority;
@@ -61,8 +63,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     private final PendingRequests pending;
     private volatile XmppStream stream;
 
-    private volatile boolean closed;
-    private volatile boolean halfClosed;
+    private volatile State state = State.OPEN;
 
     protected Endpoint(String id, Priority priority, XmppStream stream, EndpointContext context) {
         this.id = id;
@@ -228,7 +229,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * @param copy whether other recipients also get this stanza
      */
     public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
-        return deliver(stanza, source, copy, source == null ? null : source.priority());
+        return deliver(stanza, source, copy, source == null ? null : source.priority(), StanzaOrigin.none());
     }
 
     /**
@@ -237,42 +238,32 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * @param sender null for the server's own stanzas
      */
     public final Delivery deliver(
-            Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
-        return outbox.deliver(stanza, source, copy, sender);
+            Stanza stanza,
+            @Nullable StanzaSource source,
+            boolean copy,
+            @Nullable Priority sender,
+            StanzaOrigin origin) {
+        return outbox.deliver(stanza, source, copy, sender, origin);
     }
 
     /**
-     * Returns whether a stanza without room is refused. Otherwise the recipient's stream ends, so that it does not mistake what it has
-     * received for everything. An anonymous sender is always refused, because it must not be able to end another session.
-     */
-    public static boolean isRefusable(Stanza stanza, Priority sender) {
-        return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
-    }
-
-    /**
-     * Delivers a stanza that every node derives from the replicated log.
+     * Delivers a stanza that every node derives from the replicated log. It is omitted if its author is anonymous and would
+     * otherwise use up the queue of an account.
      *
-     * @param logIndex the log index of the event
-     * @param indexInEntry the position of the stanza among those of that log entry
+     * @param author the real address of the occupant who caused the stanza, or null if it must be delivered
      */
-    public void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry) {
-        deliver(stanza, null, true);
-    }
-
-    /**
-     * Like {@link #deliverFromLog(Stanza, long, int)}, for a stanza that an occupant has caused. It is omitted if that occupant is anonymous and
-     * would otherwise use up the queue of an account.
-     *
-     * @param author the real address of the occupant, or null if the stanza must be delivered
-     */
-    public final void deliverFromLog(Stanza stanza, long logIndex, int indexInEntry, @Nullable Jid author) {
+    public final void deliverFromLog(Stanza stanza, LogPosition position, @Nullable Jid author) {
         if (author == null || !outbox.omits(stanza, author)) {
-            deliverFromLog(stanza, logIndex, indexInEntry);
+            onLogPosition(position);
+            outbox.deliver(stanza, null, true, null, position);
         }
     }
 
+    /** Called for each stanza from the log, whether it is then written, deferred or discarded. */
+    protected void onLogPosition(LogPosition position) {}
+
     /** Writes a stanza to the stream, and returns false if the stream has closed. */
-    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
+    protected boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
         return stream.send(stanza);
     }
 
@@ -325,33 +316,12 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
     public final void stateChanged() {
-        memory.state(closed ? 0 : stateBytes() + outbox.queuedBytes());
+        memory.state(isClosed() ? 0 : stateBytes() + outbox.queuedBytes());
     }
 
     /** Starts to charge the buffers of the current stream. On the loop. */
     final void watchStream() {
         stream.watchBuffers(memory.newStream());
-    }
-
-    /** Ends the endpoint to free heap. On the loop. */
-    final void shed() {
-        if (!closed) {
-            context.meters().shed();
-            end(OUT_OF_MEMORY);
-        }
-    }
-
-    /** Closes the connection to free its output. A resumable session survives this. On the loop. */
-    final void shedConnection() {
-        if (closed || halfClosed) {
-            shed();
-        } else if (isConnected()) {
-            context.meters().shed();
-            abortConnection(OUT_OF_MEMORY);
-        } else {
-            stream.drop();
-        }
-        memory.newStream(); // The endpoint no longer answers for whatever the closed stream still holds.
     }
 
     // Inbound stanzas, which subclasses handle.
@@ -362,7 +332,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     final void updateReading() {
-        if (!closed) {
+        if (!isClosed()) {
             setReading(!backpressure.isPaused());
         }
     }
@@ -377,7 +347,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     @Override
     public final void hold(Object holder) {
         onLoop(() -> {
-            if (!closed) {
+            if (!isClosed()) {
                 backpressure.hold(holder);
             }
         });
@@ -386,7 +356,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     @Override
     public final void release(Object holder) {
         onLoop(() -> {
-            if (!closed) {
+            if (!isClosed()) {
                 backpressure.release(holder);
             }
         });
@@ -415,7 +385,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     /** Disconnects a peer that is not reading or not responding. Called about once a second. */
     public final void tick() {
-        if (closed || halfClosed) {
+        if (!isOpen()) {
             return;
         }
         long now = context.nanos();
@@ -426,7 +396,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         admission.expireShares();
         onTick();
         stateChanged();
-        if (closed || !isConnected()) {
+        if (isClosed() || !isConnected()) {
             return;
         }
         StreamError slowReaderError = congestion.slowReaderError(now);
@@ -439,19 +409,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         backpressure.expireHoldsBefore(
                 now - context.limits().slowReaderTimeout().multipliedBy(2).toNanos());
         if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
-            performKeepAlive(keepAlive.nextAction(now));
-        }
-    }
-
-    private void performKeepAlive(KeepAlive.Action due) {
-        switch (due) {
-            case GIVE_UP -> {
-                context.meters().deadClosed();
-                abortConnection(keepAlive.timeoutError());
-            }
-            case ASK -> ping();
-            case KEEP_ALIVE -> stream.keepAlive();
-            case NOTHING -> {}
+            keepAlive.check(this, now);
         }
     }
 
@@ -464,7 +422,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /** Sends a request that the peer must answer, to check that it is alive. */
-    protected abstract void ping();
+    public abstract void ping();
 
     /** Closes the connection of an unresponsive peer. By default this ends the endpoint. */
     protected void abortConnection(StreamError error) {
@@ -489,14 +447,19 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     // Closing.
 
+    /** Returns whether the endpoint is neither closed nor half-closed. Thread-safe. */
+    public final boolean isOpen() {
+        return state == State.OPEN;
+    }
+
     public final boolean isClosed() {
-        return closed;
+        return state == State.CLOSED;
     }
 
     /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
     public final void overrun() {
         onLoop(() -> {
-            if (!closed) {
+            if (!isClosed()) {
                 context.meters().overrun();
                 end(StreamError.of(
                         StreamError.Condition.RESOURCE_CONSTRAINT,
@@ -515,7 +478,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * Thread-safe.
      */
     public final boolean isHalfClosed() {
-        return halfClosed;
+        return state == State.HALF_CLOSED;
     }
 
     /**
@@ -523,15 +486,15 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * endpoint's event loop.
      */
     protected final void closeGracefully(StreamError error) {
-        if (!closed && !halfClosed) {
-            halfClosed = true;
+        if (isOpen()) {
+            state = State.HALF_CLOSED;
             disconnected();
             stream.closeAfterInFlight(error);
         }
     }
 
     public final void end(@Nullable StreamError error) {
-        if (!closed) {
+        if (!isClosed()) {
             closed();
             stream.close(error);
         }
@@ -540,8 +503,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     /** Marks the endpoint as closed and releases its resources. */
     @Override
     public final void closed() {
-        if (!closed) {
-            closed = true;
+        if (!isClosed()) {
+            state = State.CLOSED;
             congestion.resumeSources();
             backpressure.clear();
             outbox.queue(null);

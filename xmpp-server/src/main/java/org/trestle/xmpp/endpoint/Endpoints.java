@@ -165,7 +165,7 @@ public final class Endpoints {
     /** Returns an endpoint with this {@link Endpoint#audience} that is not closing, or null if there is none. */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {
-            if (!endpoint.isHalfClosed() && endpoint.audience().equals(audience)) {
+            if (endpoint.isOpen() && endpoint.audience().equals(audience)) {
                 return endpoint;
             }
         }

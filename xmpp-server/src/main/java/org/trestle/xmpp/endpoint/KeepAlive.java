@@ -8,13 +8,6 @@ import org.trestle.xmpp.stream.StreamError;
  * disconnected. Confined to the event loop of the endpoint.
  */
 final class KeepAlive {
-    /** The action that is due for a peer. */
-    enum Action {
-        NOTHING,
-        KEEP_ALIVE,
-        ASK,
-        GIVE_UP
-    }
 
     private final SessionLimits limits;
     private long idleSinceNanos;
@@ -58,24 +51,25 @@ final class KeepAlive {
         pingSent = false;
     }
 
-    Action nextAction(long now) {
+    /** Sends the keepalive or the ping that is due, or disconnects a peer that has not answered the ping. */
+    void check(Endpoint endpoint, long now) {
         long silent = now - idleSinceNanos;
         long idle = limits.idleTimeout().toNanos();
         if (pingSent) {
-            return silent > idle + limits.pingTimeout().toNanos() ? Action.GIVE_UP : Action.NOTHING;
-        }
-        if (silent > idle) {
+            if (silent > idle + limits.pingTimeout().toNanos()) {
+                endpoint.context().meters().deadClosed();
+                endpoint.abortConnection(timeoutError());
+            }
+        } else if (silent > idle) {
             pingSent = true;
-            return Action.ASK;
-        }
-        if (!whitespaceSent && silent > idle / 2) {
+            endpoint.ping();
+        } else if (!whitespaceSent && silent > idle / 2) {
             whitespaceSent = true;
-            return Action.KEEP_ALIVE;
+            endpoint.stream().keepAlive();
         }
-        return Action.NOTHING;
     }
 
-    StreamError timeoutError() {
+    private StreamError timeoutError() {
         return StreamError.of(
                 StreamError.Condition.CONNECTION_TIMEOUT,
                 "no answer to a ping within " + limits.pingTimeout().toSeconds() + " s");

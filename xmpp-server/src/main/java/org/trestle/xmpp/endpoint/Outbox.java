@@ -29,12 +29,17 @@ final class Outbox {
         this.context = context;
     }
 
-    /** See {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority)}. */
-    Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy, @Nullable Priority sender) {
-        if (isClosing()) {
+    /** See {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority, StanzaOrigin)}. */
+    Delivery deliver(
+            Stanza stanza,
+            @Nullable StanzaSource source,
+            boolean copy,
+            @Nullable Priority sender,
+            StanzaOrigin origin) {
+        if (!endpoint.isOpen()) {
             return Delivery.CLOSED;
         }
-        boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
+        boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
         if (sender != null && refusable && !admission.admits(stanza, sender)) {
             context.meters().full();
             return Delivery.REFUSED;
@@ -43,19 +48,16 @@ final class Outbox {
         if (waiting != null) {
             if (!admission.isUnderPressure() && waiting.defer(stanza)) {
                 endpoint.stateChanged();
-                return Delivery.TAKEN;
+                return Delivery.ACCEPTED;
             }
             flush(waiting);
         }
-        return send(stanza, source, copy, refusable);
+        return send(stanza, source, copy, origin, refusable);
     }
 
-    private boolean isClosing() {
-        return endpoint.isClosed() || endpoint.isHalfClosed();
-    }
-
-    private Delivery send(Stanza stanza, @Nullable StanzaSource source, boolean copy, boolean refusable) {
-        if (isClosing()) {
+    private Delivery send(
+            Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin, boolean refusable) {
+        if (!endpoint.isOpen()) {
             return Delivery.CLOSED;
         }
         if (!congestion.admits(stanza) || (!refusable && !admission.admitsMandatory(stanza))) {
@@ -67,13 +69,13 @@ final class Outbox {
             }
             return Delivery.FULL;
         }
-        if (!endpoint.write(stanza, source, copy)) {
+        if (!endpoint.write(stanza, source, copy, origin)) {
             return Delivery.CLOSED;
         }
         if (!endpoint.isClosed()) {
             congestion.written(source);
         }
-        return Delivery.TAKEN;
+        return Delivery.ACCEPTED;
     }
 
     /** Returns whether a room's stanza is omitted because its anonymous author would otherwise use up the queue of an account. */
@@ -116,7 +118,7 @@ final class Outbox {
         List<Stanza> stanzas = waiting.drain();
         if (!stanzas.isEmpty()) {
             endpoint.stateChanged();
-            stanzas.forEach(stanza -> send(stanza, null, false, false));
+            stanzas.forEach(stanza -> send(stanza, null, false, StanzaOrigin.none(), false));
         }
     }
 }

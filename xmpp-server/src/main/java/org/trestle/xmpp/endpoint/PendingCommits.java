@@ -3,6 +3,7 @@ package org.trestle.xmpp.endpoint;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +26,14 @@ public final class PendingCommits {
 
     private final Deque<Entry> entries = new ArrayDeque<>(0);
 
-    public void add(int number, CompletionStage<?> written, Endpoint session) {
+    /** Tracks the commit of the stanza with this sequence number. {@code loop} runs tasks on the endpoint's event loop. */
+    public void add(int number, CompletionStage<?> written, Executor loop) {
         if (written.toCompletableFuture().isDone()) {
             return;
         }
         Entry entry = new Entry(number);
         entries.add(entry);
-        written.whenComplete((done, failed) -> session.onLoop(() -> {
+        written.whenComplete((done, failed) -> loop.execute(() -> {
             entry.done = true;
             if (entries.peek() == entry) {
                 settle();

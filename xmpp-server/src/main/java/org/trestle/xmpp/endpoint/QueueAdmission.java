@@ -6,6 +6,8 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -15,8 +17,7 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 public final class QueueAdmission {
     // The use of a budget, in percent, at which a stanza that cannot be refused ends its recipient. The shedder
-    // normally acts long
-    // before that; these ceilings stop a fan-out that happens within a single task of an event loop.
+    // normally acts long before that; these ceilings stop a fan-out that happens within a single task of an event loop.
     private static final int ANONYMOUS_CEILING = 100;
     private static final int ACCOUNT_CEILING = 110;
     private static final int RESERVED_CEILING = 125;
@@ -51,6 +52,14 @@ public final class QueueAdmission {
         StreamManagementLimits management = context.limits().management();
         this.queueLimit = Math.min(management.bytes(), context.limits().maxExcessBytes());
         this.minCost = queueLimit / management.stanzas();
+    }
+
+    /**
+     * Returns whether a stanza without room is refused. Otherwise the recipient's stream ends, so that it does not mistake what it has
+     * received for everything. An anonymous sender is always refused, because it must not be able to end another session.
+     */
+    public static boolean isRefusable(Stanza stanza, Priority sender) {
+        return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
     }
 
     /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */

@@ -40,8 +40,9 @@ public final class SessionMemory {
         output = new Budget(Resource.SESSION_OUTPUT, memory.output(), registry);
         routing = new Budget(Resource.ROUTING_QUEUES, memory.routing(), registry);
         replicas = new Budget(Resource.SESSION_REPLICAS, memory.replicas(), registry);
-        heapShedder = new SessionShedder(heap, endpoints, EndpointMemory::heapWeight, Endpoint::shed);
-        outputShedder = new SessionShedder(output, endpoints, EndpointMemory::outputWeight, Endpoint::shedConnection);
+        heapShedder = new SessionShedder(heap, endpoints, EndpointMemory::heapWeight, SessionShedder::endSession);
+        outputShedder =
+                new SessionShedder(output, endpoints, EndpointMemory::outputWeight, SessionShedder::closeConnection);
         maxAccountBytes =
                 Math.max(percent(heap, ACCOUNT_PERCENT), limits.management().bytes() * 5L / 4);
     }

@@ -19,6 +19,7 @@ import java.util.function.ToLongFunction;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.stream.StreamError;
 
 /**
  * Frees one budget under pressure by ending its least trusted and largest consumers. Within a rank, the owner (an account, or the
@@ -36,6 +37,10 @@ final class SessionShedder {
     private static final int BATCH_PERCENT = 10;
 
     private static final int IPV6_NETWORK_BYTES = 8;
+
+    private static final StreamError OUT_OF_MEMORY = StreamError.of(
+            StreamError.Condition.RESOURCE_CONSTRAINT,
+            "the server is short of memory, and too much is queued for this session; connect again");
 
     /** The order of shedding. A rank is shed when the use exceeds {@code start} percent, until it is {@code target} percent. */
     private enum Rank {
@@ -85,6 +90,27 @@ final class SessionShedder {
         this.action = action;
         this.firstThreshold = SessionMemory.percent(budget, Rank.DETACHED_ANONYMOUS.start);
         this.threshold = firstThreshold;
+    }
+
+    /** Ends an endpoint to free its heap. Runs on the endpoint's event loop. */
+    static void endSession(Endpoint endpoint) {
+        if (!endpoint.isClosed()) {
+            endpoint.context().meters().shed();
+            endpoint.end(OUT_OF_MEMORY);
+        }
+    }
+
+    /** Closes a connection to free its output. A resumable session survives this. Runs on the endpoint's event loop. */
+    static void closeConnection(Endpoint endpoint) {
+        if (!endpoint.isOpen()) {
+            endSession(endpoint);
+        } else if (endpoint.isConnected()) {
+            endpoint.context().meters().shed();
+            endpoint.abortConnection(OUT_OF_MEMORY);
+        } else {
+            endpoint.stream().drop();
+        }
+        endpoint.memory().newStream(); // Whatever the closed stream still holds is not attributed to the endpoint.
     }
 
     /** Schedules a pass if the use has crossed the threshold. The caller may be in the middle of a delivery. */

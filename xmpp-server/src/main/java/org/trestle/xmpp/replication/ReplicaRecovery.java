@@ -42,7 +42,7 @@ final class ReplicaRecovery {
         cluster.rpc().register(SUBJECT, request -> {
             for (String id : new String(request, StandardCharsets.UTF_8).split(SEPARATOR, -1)) {
                 if (endpoints.get(id) instanceof ClientSession session) {
-                    session.onLoop(session::replicaLost);
+                    session.onLoop(ReplicaWriter.of(session)::pause);
                 }
             }
             return CompletableFuture.completedFuture(new byte[0]);

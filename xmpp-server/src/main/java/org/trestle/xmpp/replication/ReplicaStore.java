@@ -22,7 +22,6 @@ import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
-import org.trestle.xmpp.session.SessionReplica;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaCodec;
@@ -31,7 +30,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * Holds the replicas of other nodes' sessions. When a session moves, it hands the state to the session's new node, from
  * the replica or from the local session. Thread-safe.
  */
-final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
+final class ReplicaStore implements Endpoints.Replicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
@@ -60,7 +59,6 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
     private @Nullable Payload lastFromLog;
 
     private volatile boolean closed;
-    private volatile boolean hasServed;
 
     /** @param limits bound the stanzas that one replica may queue */
     ReplicaStore(
@@ -102,9 +100,9 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
                 endpoints.changed();
             } else {
                 SessionReplica replica = replicas.get(session);
-                SessionReplica listener = replica == null ? SessionReplica.unknown() : replica;
-                synchronized (listener) {
-                    listener.applyRecord(frame);
+                SessionReplica target = replica == null ? SessionReplica.unknown() : replica;
+                synchronized (target) {
+                    target.applyRecord(frame);
                 }
                 replicas.changed(session);
             }
@@ -167,14 +165,6 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
     }
 
     /**
-     * Called when this node starts serving. Moves before that are replayed log entries, whose replicas were lost with
-     * the previous process.
-     */
-    void onServing() {
-        hasServed = true;
-    }
-
-    /**
      * Returns the ID by which both nodes refer to the move that the log is applying now. Earlier releases identify a
      * move by the session alone.
      */
@@ -213,17 +203,16 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
     }
 
     /** Records the session's previous node, because its first snapshot may still be in flight. */
-    @Override
-    public void suspended(Binding before, Binding after) {
+    void suspended(Binding before, Binding after) {
         if (after.node().equals(cluster.self())) {
             sources.put(after.session(), before.node());
         }
     }
 
-    @Override
-    public void moved(Binding before, Binding after) {
+    /** Prepares the state of a session that has moved away from this node, for its new node to fetch. */
+    void moved(Binding before, Binding after) {
         String session = before.session();
-        if (!hasServed || !before.node().equals(cluster.self())) {
+        if (!before.node().equals(cluster.self())) {
             return;
         }
         String moveId = moveId(session);
@@ -232,7 +221,7 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
         // A session that waits on its own node, which has recovered from fencing, is handed over like a connected one.
         if (endpoints.get(session) instanceof ClientSession here
                 && (!before.waiting() || cluster.self().equals(source))) {
-            endpoints.inLogOrder(here, () -> here.whenRestored(() -> handOver(moveId, here, committed)));
+            endpoints.inLogOrder(here, () -> here.lifecycle().whenRestored(() -> handOver(moveId, here, committed)));
         } else if (before.waiting() && source != null) {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {
@@ -258,13 +247,13 @@ final class ReplicaStore implements Directory.Listener, Endpoints.Replicas {
             handoverFuture(moveId).completeExceptionally(unknownSession());
             return;
         }
-        SessionReplica copy = session.copy();
+        SessionReplica copy = SessionSnapshots.capture(session, router);
         session.closeAfterMigration();
         completeHandover(moveId, copy, committed);
     }
 
-    @Override
-    public void unbound(Binding binding, Directory.Cause cause) {
+    /** Drops the replica of an ended session, and reroutes its queue if no other node had the session. */
+    void unbound(Binding binding) {
         SessionReplica replica = replicas.remove(binding.session());
         if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {
             cluster.bus().loop().execute(() -> replica.rerouteUnacknowledged(router, binding.session()));

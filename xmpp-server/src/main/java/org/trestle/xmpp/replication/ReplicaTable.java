@@ -14,7 +14,6 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.PeerPriorities;
-import org.trestle.xmpp.session.SessionReplica;
 
 /**
  * The replicas that this node holds for the sessions of other nodes, within one budget for all of those nodes. When the budget is

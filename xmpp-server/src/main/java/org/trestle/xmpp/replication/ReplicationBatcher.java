@@ -11,7 +11,6 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
@@ -29,7 +28,7 @@ final class ReplicationBatcher {
     private final Supplier<@Nullable Standby> standby;
     private final Runnable onSendFailed;
     private final StandbyAckQueue unconfirmed;
-    private List<ClientSession> markDirty = new ArrayList<>();
+    private List<ReplicaWriter> dirty = new ArrayList<>();
     private @Nullable ByteBuf batch;
     private boolean flushScheduled;
     private boolean ackAwaited;
@@ -81,9 +80,9 @@ final class ReplicationBatcher {
         return out;
     }
 
-    /** Schedules the session to write its pending records at the end of the iteration. */
-    void markDirty(ClientSession session) {
-        markDirty.add(session);
+    /** Schedules a writer to write its pending records at the end of the iteration. */
+    void markDirty(ReplicaWriter writer) {
+        dirty.add(writer);
         scheduleFlush();
     }
 
@@ -94,7 +93,7 @@ final class ReplicationBatcher {
         }
     }
 
-    /** See {@link SessionReplication#whenReplicated}. */
+    /** See {@link SessionReplicator#whenReplicated}. */
     void whenReplicated(Runnable task) {
         if (standby.get() == null) {
             unconfirmed.confirm(unconfirmed.count());
@@ -131,10 +130,10 @@ final class ReplicationBatcher {
 
     private void flush() {
         flushScheduled = true; // Records written during the flush join this batch and do not schedule another flush.
-        List<ClientSession> now = markDirty;
+        List<ReplicaWriter> now = dirty;
         if (!now.isEmpty()) {
-            markDirty = new ArrayList<>();
-            now.forEach(ClientSession::writeReplicationRecords);
+            dirty = new ArrayList<>();
+            now.forEach(ReplicaWriter::writeScheduledRecords);
         }
         flushScheduled = false;
         send();

@@ -25,19 +25,20 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.NodeReplication;
 import org.trestle.xmpp.endpoint.SessionMemory;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
-import org.trestle.xmpp.session.SessionReplica;
-import org.trestle.xmpp.session.SessionReplication;
+import org.trestle.xmpp.sm.ResumableStream;
+import org.trestle.xmpp.sm.StreamReplication;
 
 /**
  * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state
  * of sessions that migrate here.
  */
-public final class SessionReplicator implements SessionReplication, AutoCloseable {
+public final class SessionReplicator implements NodeReplication, AutoCloseable {
     private static final String FETCH_SUBJECT = "session-copy";
     private static final String HOSTS_SUBJECT = "session-has";
     private static final int MAX_FETCH_ATTEMPTS = 4;
@@ -52,6 +53,7 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
 
     private final Cluster cluster;
     private final Endpoints endpoints;
+    private final FailoverRouting router;
     private final Timers timers;
     private final ReplicaStore store;
     private final ReplicationBarrier barrier;
@@ -74,16 +76,14 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
             PeerPriorities priorities) {
         this.cluster = cluster;
         this.endpoints = endpoints;
+        this.router = router;
         this.timers = timers;
         this.store = new ReplicaStore(cluster, endpoints, router, timers, limits, memory.replicas(), priorities);
         this.barrier = new ReplicationBarrier(then -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, then));
         endpoints.replicas(store);
         store.scheduleCleanup();
-        subscriptions = List.of(
-                cluster.directory().listen(store),
-                cluster.standbys().onStandbyChange(this::onStandbyChanged),
-                cluster.onServing(this::serving),
-                store::close);
+        subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
+
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
@@ -118,26 +118,12 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
         }
     }
 
-    /**
-     * Replicates all sessions when the node starts serving, and suspends them when it is fenced. Suspended sessions
-     * continue from the state that the standby had received.
-     */
-    private void serving(boolean now) {
-        if (now) {
-            store.onServing();
-            publishEligibility();
-            Standby current = standby;
-            if (current != null) {
-                replicateAll(current);
-            }
-            return;
-        }
-        for (EventLoop loop : endpoints.loops()) {
-            loop.execute(() -> endpoints.on(loop, endpoint -> {
-                if (endpoint instanceof ClientSession session) {
-                    session.suspend();
-                }
-            }));
+    /** Offers this node as a standby, and replicates all of its sessions, because it has started serving. */
+    void onServing() {
+        publishEligibility();
+        Standby current = standby;
+        if (current != null) {
+            replicateAll(current);
         }
     }
 
@@ -185,7 +171,9 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
         long end = batcher.sentBytes() + FULL_REPLICATION_BATCH_BYTES;
         while (!sessions.isEmpty() && batcher.sentBytes() < end) {
             ClientSession session = sessions.remove();
-            if (!session.isClosed() && session.isResumable() && session.isReplicated()) {
+            if (!session.isClosed()
+                    && session.isResumable()
+                    && ReplicaWriter.of(session).isReplicated()) {
                 replicateSnapshot(session);
             }
         }
@@ -276,29 +264,35 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
         return failover;
     }
 
-    @Override
-    public ByteBuf nextRecord(ClientSession session) {
+    /**
+     * Returns the buffer for the session's next replication record. Call it only while there is a standby, on the
+     * session's event loop.
+     */
+    ByteBuf nextRecord(ClientSession session) {
         return batcher(session.loop()).nextRecord(session);
     }
 
-    @Override
-    public void markDirty(ClientSession session) {
-        batcher(session.loop()).markDirty(session);
+    /** Has the writer write its scheduled records at the end of the current iteration of the session's event loop. */
+    void markDirty(ClientSession session, ReplicaWriter writer) {
+        batcher(session.loop()).markDirty(writer);
     }
 
-    @Override
-    public void whenReplicated(ClientSession session, Runnable task) {
+    /**
+     * Runs {@code task} when the standby has acknowledged all records written for the session so far, or when this
+     * node continues without the standby. Tasks run in order, on the session's event loop.
+     */
+    void whenReplicated(ClientSession session, Runnable task) {
         batcher(session.loop()).whenReplicated(task);
     }
 
-    @Override
-    public void replicateSnapshot(ClientSession session) {
+    /** Sends a full snapshot, which replaces any replica on the standby. Runs on the session's event loop. */
+    void replicateSnapshot(ClientSession session) {
         ByteBuf out = nextRecord(session).writeByte(ReplicaStore.SNAPSHOT);
-        session.copy().write(out);
+        SessionSnapshots.capture(session, router).write(out);
     }
 
-    @Override
-    public void deleteReplica(ClientSession session) {
+    /** Deletes the session's replica on the standby. Runs on the session's event loop. */
+    void deleteReplica(ClientSession session) {
         nextRecord(session).writeByte(ReplicaStore.DELETE);
     }
 
@@ -311,13 +305,24 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
         }
     }
 
-    @Override
-    public boolean hasReplica(String session) {
-        return store.hasReplica(session);
+    /** Creates the replication of a new session. */
+    public StreamReplication newWriter(ResumableStream stream) {
+        return new ReplicaWriter(stream, this);
     }
 
-    @Override
-    public CompletionStage<SessionReplica> fetch(NodeId node, String session) {
+    ReplicaStore store() {
+        return store;
+    }
+
+    FailoverRouting router() {
+        return router;
+    }
+
+    /**
+     * Fetches the state of a session from the node that hosted it, or held its replica, before it moved here. It must
+     * be called while the log entry of that move is being applied.
+     */
+    CompletionStage<SessionReplica> fetch(NodeId node, String session) {
         String move = store.moveId(session);
         CompletionStage<byte[]> answer =
                 node.equals(cluster.self()) ? store.handoverState(move) : fetchWithRetries(node, move, timers.nanos());
@@ -340,16 +345,16 @@ public final class SessionReplicator implements SessionReplication, AutoCloseabl
 
     /** The transport replaces a stuck link before the next attempt. */
     private CompletionStage<byte[]> attempt(NodeId node, String move, int attempts) {
-        CompletionStage<byte[]> answer = ask(node, FETCH_SUBJECT, move);
+        CompletionStage<byte[]> answer = call(node, FETCH_SUBJECT, move);
         return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> attempt(node, move, attempts - 1));
     }
 
-    @Override
-    public CompletionStage<Boolean> hostsSession(NodeId node, String session) {
-        return ask(node, HOSTS_SUBJECT, session).thenApply(answer -> answer.length == 1 && answer[0] == 1);
+    /** Asks a node whether it hosts the session. Fails if the node does not answer. */
+    CompletionStage<Boolean> hostsSession(NodeId node, String session) {
+        return call(node, HOSTS_SUBJECT, session).thenApply(answer -> answer.length == 1 && answer[0] == 1);
     }
 
-    private CompletionStage<byte[]> ask(NodeId node, String subject, String session) {
+    private CompletionStage<byte[]> call(NodeId node, String subject, String session) {
         return cluster.rpc().call(node, subject, session.getBytes(StandardCharsets.UTF_8));
     }
 

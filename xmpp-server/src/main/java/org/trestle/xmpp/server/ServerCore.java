@@ -35,14 +35,18 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.replication.FailoverCoordinator;
 import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.Router;
 import org.trestle.xmpp.route.delivery.RouterParts;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionContext;
-import org.trestle.xmpp.session.SessionHandover;
 import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.session.binding.ClientStreamHost;
+import org.trestle.xmpp.sm.ResumeHandler;
+import org.trestle.xmpp.sm.ResumptionHistory;
+import org.trestle.xmpp.sm.StreamManagers;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.LoginListener;
@@ -56,8 +60,9 @@ final class ServerCore {
     /** The interval of the periodic checks of endpoints. */
     static final Duration TICK = Duration.ofSeconds(1);
 
-    /** The stream error text when the node has lost its quorum. */
-    static final String NO_CLUSTER = "this node has lost its cluster; connect to another node";
+    /** The stream error for connections that end because the node has lost its quorum. */
+    static final StreamError FENCED = StreamError.of(
+            StreamError.Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
 
     /**
      * The dependencies of a server.
@@ -116,7 +121,8 @@ final class ServerCore {
     private final GuestSessions guestSessions;
     private final SessionMemory memory;
     private final Router router;
-    private final SessionReplicator replicator;
+    private final FailoverCoordinator failover;
+    private final ClientStreamHost clientHost;
     private final Sessions sessions;
     private final Components components;
     private final StreamDrainer drainer;
@@ -161,7 +167,7 @@ final class ServerCore {
                 names::isComponent,
                 features,
                 hooks);
-        replicator = new SessionReplicator(
+        SessionReplicator replicator = new SessionReplicator(
                 cluster, endpoints, router.failover(), timers, parts.limits().management(), memory, priorities);
         router.receiveFrames(replicator::receive);
         requests = new ComponentRequests(router, timers);
@@ -175,15 +181,32 @@ final class ServerCore {
                 replicator,
                 priorities,
                 memory);
+        ResumptionHistory history =
+                new ResumptionHistory(parts.limits().management().remembered());
+        StreamManagers streamManagers = new StreamManagers(
+                context,
+                router.failover(),
+                history,
+                directory::appliedIndex,
+                features::needsShortResumption,
+                replicator::newWriter);
         SessionContext sessionContext = new SessionContext(
-                context, router.failover(), features.rules(), features::nonza, directory::appliedIndex, replicator);
-        sessions = new Sessions(
-                cluster, parts.mechanisms(), domains, endpoints, unbinds, sessionContext, features, parts.registry());
+                context, router.failover(), features.rules(), features::nonza, streamManagers::create);
+        sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, parts.registry());
+        failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, FENCED);
+        clientHost = new ClientStreamHost(
+                cluster,
+                sessions,
+                endpoints,
+                parts.mechanisms(),
+                domains,
+                features,
+                new ResumeHandler(cluster, sessions, endpoints, history, failover.remoteResumption()),
+                parts.registry());
         components = new Components(cluster, names, endpoints, unbinds, context, router.componentDelivery());
-        drainer = new StreamDrainer(
-                cluster, timers, endpoints, sessions, new SessionHandover(cluster, sessions, loops), replicator);
+        drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
-        serving = cluster.onServing(this::serving);
+        serving = cluster.onServing(this::onServingChanged);
         tick();
     }
 
@@ -200,13 +223,9 @@ final class ServerCore {
         }
     }
 
-    private void serving(boolean now) {
-        if (now) {
-            sessions.serves();
-        } else {
-            StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, NO_CLUSTER);
-            sessions.disconnectAll(error);
-            components.end(error);
+    private void onServingChanged(boolean now) {
+        if (!now) {
+            components.end(FENCED);
         }
     }
 
@@ -231,6 +250,10 @@ final class ServerCore {
             guests.tick();
             ticking = timers.after(TICK, this::tick);
         }
+    }
+
+    ClientStreamHost clientHost() {
+        return clientHost;
     }
 
     Sessions sessions() {
@@ -301,6 +324,7 @@ final class ServerCore {
             timer.cancel();
         }
         serving.close();
+        failover.stopAcceptingSessions();
         sessions.close();
         components.close();
         StreamError error = StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, text);
@@ -322,7 +346,7 @@ final class ServerCore {
     void closeRouter(boolean nodeStopping) {
         router.close(); // The router closes first, because returned stanzas need the features.
         if (!nodeStopping) {
-            replicator.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
+            failover.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
         }
         features.close();
         guests.close();

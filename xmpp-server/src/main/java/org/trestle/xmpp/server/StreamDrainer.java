@@ -16,9 +16,9 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.ComponentDrainer;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.replication.SessionHandover;
 import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.session.ClientSession;
-import org.trestle.xmpp.session.SessionHandover;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stream.StreamRedirector;
 
@@ -202,7 +202,7 @@ final class StreamDrainer {
         String target = host;
         StreamRedirector referrals = target == null ? otherNodes : new StreamRedirector(port -> List.of(target));
         for (Endpoint endpoint : endpoints.all()) {
-            if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isArriving()) {
+            if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isRestoring()) {
                 continue;
             }
             boolean keep = session.isResumable() && handover.isPossible();
@@ -248,7 +248,7 @@ final class StreamDrainer {
             return true;
         }
         int left = handover.inherited()
-                + count(session -> session.isArriving() || (session.isResumable() && handover.canMoveDetached()));
+                + count(session -> session.isRestoring() || (session.isResumable() && handover.canMoveDetached()));
         if (timers.nanos() - shutdownDeadline >= 0) {
             LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
             return true;

@@ -73,8 +73,8 @@ public final class XmppServer {
         this.registry = parts.registry();
         this.streams = new StreamMeters(registry);
         this.core = new ServerCore(parts, loops::next);
-        this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.sessions());
-        this.web = new WebStreams(loops, settings.client(), core.sessions());
+        this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.clientHost());
+        this.web = new WebStreams(loops, settings.client(), core.clientHost());
         Sessions sessions = core.sessions();
         int capacity = settings.limits().capacity().sessions();
         settings.client().gate().pending().borrow(() -> (long) capacity - sessions.size());
@@ -148,7 +148,8 @@ public final class XmppServer {
         CompletionStage<Void> clientPorts = openAll(
                 settings.clients(),
                 "clients",
-                address -> ClientListener.open(loops, address, settings.client(), settings.clientTls(), core.sessions())
+                address -> ClientListener.open(
+                                loops, address, settings.client(), settings.clientTls(), core.clientHost())
                         .thenAccept(listener -> {
                             clients.add(listener);
                             listening("client", listener);
@@ -212,7 +213,7 @@ public final class XmppServer {
     private void serving(boolean now) {
         gate.update();
         if (!now) {
-            closeStreams(StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, ServerCore.NO_CLUSTER));
+            closeStreams(ServerCore.FENCED);
         }
     }
 

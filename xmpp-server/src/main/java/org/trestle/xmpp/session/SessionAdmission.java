@@ -19,7 +19,7 @@ import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /** Limits the sessions of a node, and lets resumptions go ahead of new bindings. Thread-safe. */
-final class SessionAdmission {
+public final class SessionAdmission {
     private final SessionCapacity capacity;
     private final Budget sessions;
     private final Map<String, Integer> anonymousByAddress = new ConcurrentHashMap<>();
@@ -39,7 +39,7 @@ final class SessionAdmission {
 
     /** Returns why a new session is refused, or null if there is room for it. */
     @Nullable
-    StanzaError refusal(Priority priority, InetSocketAddress peer) {
+    public StanzaError refusal(Priority priority, InetSocketAddress peer) {
         if (!sessions.admits(1, priority)) {
             sessions.recordRefusal();
             return retryLater("this node has no room for another session; retry later or use another node");
@@ -57,7 +57,7 @@ final class SessionAdmission {
     }
 
     /** Returns whether a session may move here from another node. It may use half of what the next priority has in addition. */
-    boolean admitsResumption(Priority priority) {
+    public boolean admitsResumption(Priority priority) {
         Priority next = priority == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
         if (sessions.used() < (priority.shareOf(sessions.limit()) + next.shareOf(sessions.limit())) / 2) {
             return true;
@@ -85,7 +85,7 @@ final class SessionAdmission {
     }
 
     /** Starts a resumption or a reserved binding at once. It delays the new bindings while it is in progress. */
-    <T> CompletionStage<T> immediately(Supplier<CompletionStage<T>> claim) {
+    public <T> CompletionStage<T> immediately(Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
             claiming++;
         }
@@ -93,7 +93,7 @@ final class SessionAdmission {
     }
 
     /** Starts a new binding now if few claims are in progress, or else later on {@code loop}. */
-    <T> CompletionStage<T> inTurn(Executor loop, Supplier<CompletionStage<T>> claim) {
+    public <T> CompletionStage<T> inTurn(Executor loop, Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
             if (claiming >= capacity.concurrentClaims()) {
                 CompletableFuture<Void> turn = new CompletableFuture<>();

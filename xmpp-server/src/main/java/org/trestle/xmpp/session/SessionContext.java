@@ -1,18 +1,16 @@
 package org.trestle.xmpp.session;
 
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 import org.trestle.xmpp.endpoint.EndpointContext;
 
 /**
  * The dependencies that all client sessions of a node share, in addition to those of every endpoint.
  *
- * @param position the log index up to which this node has applied the directory; see
- *     {@link org.trestle.cluster.api.Directory#appliedIndex}
+ * @param streamManagers creates the stream management of a new session
  */
 public record SessionContext(
         EndpointContext endpoint,
         FailoverRouting failover,
         PresenceRules rules,
         NonzaHandler nonzas,
-        LongSupplier position,
-        SessionReplication replication) {}
+        Function<ClientSession, StreamManager> streamManagers) {}

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -20,7 +21,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * The presence of one session (RFC 6121 4): its last broadcast, the attributes published in the directory, and the
  * recipients of its directed presence. Confined to the session's event loop.
  */
-final class SessionPresence {
+public final class SessionPresence {
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
     /** An address and its entry in the set, apart from its text, which it holds in three forms. */
@@ -47,8 +48,36 @@ final class SessionPresence {
         this.sessions = sessions;
     }
 
+    /** Handles a presence stanza from the client. */
+    void handle(Presence sent) {
+        FullJid jid = session.address();
+        Jid to = sent.to();
+        switch (sent.type()) {
+            case AVAILABLE, UNAVAILABLE -> {
+                if (to == null) {
+                    announce(sent.withFrom(jid));
+                } else {
+                    sendDirected(sent, to);
+                }
+            }
+            // RFC 6121 3.1.2: a subscription is between accounts, not resources.
+            case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> {
+                if (to != null) {
+                    session.shared()
+                            .rules()
+                            .subscription(session, sent.withTo(to.bare()).withFrom(jid.bareJid()));
+                }
+            }
+            case PROBE, ERROR -> {
+                if (to != null) {
+                    session.route(sent);
+                }
+            }
+        }
+    }
+
     /** Handles directed presence (RFC 6121 4.6). */
-    void sendDirected(Presence sent, Jid to) {
+    private void sendDirected(Presence sent, Jid to) {
         if (sent.type() == Presence.Type.UNAVAILABLE) {
             directed.remove(to);
             session.replicateState();
@@ -77,7 +106,7 @@ final class SessionPresence {
      * Handles broadcast presence (RFC 6121 4.2, 4.4, 4.5). The directory is updated first, so that any contact who
      * learns that this resource is available can route stanzas to it.
      */
-    void announce(Presence sent) {
+    private void announce(Presence sent) {
         Integer priority = priority(sent);
         if (priority == null && sent.type() == Presence.Type.AVAILABLE) {
             bounce(
@@ -170,7 +199,7 @@ final class SessionPresence {
             session.shared().rules().broadcast(session, sent, !wasAvailable);
         }
         if (available) {
-            session.sendMessageOfTheDay();
+            sendMessageOfTheDay();
         } else {
             session.deliver(sent.withTo(jid), null);
             directed.removeIf(to -> wasAvailable && to.resource() == null && isSubscriber(to));
@@ -179,8 +208,19 @@ final class SessionPresence {
         }
     }
 
+    /** Sends the message of the day, once per session, as a headline from the domain (RFC 6121 5.2.2). */
+    private void sendMessageOfTheDay() {
+        String text = sessions.messageOfTheDay();
+        if (text != null && !session.get(SessionAttribute.MOTD_SENT)) {
+            FullJid jid = session.address();
+            Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
+            session.deliver(Message.of(Message.Type.HEADLINE, Jid.of(jid.domain()), jid, body), null);
+        }
+        session.set(SessionAttribute.MOTD_SENT, true);
+    }
+
     /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
-    CompletionStage<Void> carbons(boolean wanted) {
+    public CompletionStage<Void> setCarbons(boolean wanted) {
         carbons = wanted;
         byte[] attributes = Availability.withCarbons(published, wanted);
         if (Arrays.equals(attributes, published)) {
@@ -191,24 +231,25 @@ final class SessionPresence {
     }
 
     /** Restores the presence of a migrated session from its replicated state and its directory entry. */
-    void restore(SessionState state, Binding binding) {
-        last = state.presence();
-        directed.addAll(state.directed());
+    public void restore(@Nullable Presence broadcast, Set<Jid> directedTo, Binding binding) {
+        last = broadcast;
+        directed.addAll(directedTo);
         published = binding.attributes();
         carbons = Availability.wantsCarbons(binding);
     }
 
-    Set<Jid> directed() {
+    /** Returns the recipients of directed presence. The caller must not modify the set. */
+    public Set<Jid> directed() {
         return directed;
     }
 
     /** Returns whether the session has sent directed available presence to this address. */
-    boolean hasDirectedPresenceTo(Jid to) {
+    public boolean hasDirectedPresenceTo(Jid to) {
         return directed.contains(to);
     }
 
     /** Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence. */
-    Set<Jid> removeDirected(Predicate<Jid> filter) {
+    public Set<Jid> removeDirected(Predicate<Jid> filter) {
         Set<Jid> forgotten = new LinkedHashSet<>(directed);
         forgotten.removeIf(filter.negate());
         directed.removeAll(forgotten);

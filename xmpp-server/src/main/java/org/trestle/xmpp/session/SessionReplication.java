@@ -1,52 +1,31 @@
 package org.trestle.xmpp.session;
 
-import io.netty.buffer.ByteBuf;
-import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.NodeId;
-import org.trestle.xmpp.endpoint.NodeReplication;
+import org.trestle.xmpp.endpoint.LogPosition;
+import org.trestle.xmpp.jid.Jid;
 
 /**
- * Replicates this node's sessions to its standby, so that they survive this node, and fetches the replicas of sessions
- * that migrate here.
+ * The replication of one session to the standby node, as far as the session itself uses it. The replication package implements
+ * it. It is called on the session's event loop, and replicates nothing unless the session is resumable.
  */
-public interface SessionReplication extends NodeReplication {
+public interface SessionReplication {
+    /** Records a sender's sequence number and returns false if the stanza is a duplicate. */
+    boolean isNew(String sequenceId, int sequenceNumber);
+
+    /** Records that the session has been given the stanzas of the replicated log up to this position. */
+    void advanceLogPosition(LogPosition position);
+
+    /** Schedules the replication of the session's presence and attributes. */
+    void stateChanged();
+
+    /** Replicates that the client has received available or unavailable presence from a sender. */
+    void presenceReceived(boolean available, Jid sender, String senderSession);
 
     /**
-     * Returns the buffer for this session's next replication record; see {@link SessionReplica}. Call it only while
-     * {@link #hasStandby}, on the session's event loop.
+     * Stops replication and leaves the replica unchanged, because a record may have been lost and later ones would be inconsistent.
+     * Stanzas that exist only on this node are set aside until it serves again.
      */
-    ByteBuf nextRecord(ClientSession session);
+    void suspend();
 
-    /**
-     * Schedules a call of {@link ClientSession#writeReplicationRecords} for the end of the current event loop iteration. Runs on the
-     * session's event loop.
-     */
-    void markDirty(ClientSession session);
-
-    /**
-     * Runs {@code task} when the standby has acknowledged all records written for the session so far, or when this node
-     * continues without the standby. Tasks run in order. Runs on the session's event loop.
-     */
-    void whenReplicated(ClientSession session, Runnable task);
-
-    /**
-     * Sends a full snapshot of the session, which replaces any replica on the standby. Runs on the session's event
-     * loop.
-     */
-    void replicateSnapshot(ClientSession session);
-
-    /** Deletes the session's replica on the standby. Runs on the session's event loop. */
-    void deleteReplica(ClientSession session);
-
-    /**
-     * Fetches the state of a session from the node that hosted it, or held its replica, before it moved here. Must be
-     * called while the log entry of that move is being applied.
-     */
-    CompletionStage<SessionReplica> fetch(NodeId node, String session);
-
-    /** Asks a node whether it hosts the session. Fails if the node does not answer. */
-    CompletionStage<Boolean> hostsSession(NodeId node, String session);
-
-    /** Returns whether this node holds a replica of the session. Thread-safe. */
-    boolean hasReplica(String session);
+    /** Returns the heap that duplicate detection holds, in bytes. */
+    long footprint();
 }

@@ -1,17 +1,11 @@
 package org.trestle.xmpp.session;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.netty.channel.EventLoop;
-import java.net.InetAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AnonymousNames;
-import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
@@ -19,7 +13,6 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -27,37 +20,19 @@ import org.trestle.xmpp.endpoint.PendingUnbinds;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.policy.ReservedAddresses;
-import org.trestle.xmpp.policy.StreamManagementLimits;
-import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.LoginListener;
+import org.trestle.xmpp.policy.SessionSettings;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
-import org.trestle.xmpp.stream.c2s.BindResult;
-import org.trestle.xmpp.stream.c2s.ResumeResult;
-import org.trestle.xmpp.stream.c2s.StreamHost;
-import org.trestle.xmpp.xml.Element;
 
 /**
- * Manages the client sessions of this node. It binds resources in the directory (RFC 6120 7), resumes sessions, ends a
- * session with {@code conflict} when a newer one takes its JID, and removes the directory entries of ended sessions.
+ * The client sessions of this node. This class creates and registers them, ends a session with {@code conflict} when a
+ * newer one takes its JID, and removes the directory entries of ended sessions. Thread-safe.
  */
-public final class Sessions implements StreamHost, AutoCloseable {
+public final class Sessions implements AutoCloseable {
     /** The replicated table of accounts, keyed by bare JID. */
-    private static final String ACCOUNTS = "users";
-
-    /**
-     * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It fits
-     * within the output that a recipient may leave unread.
-     */
-    private static final int MAX_INFRASTRUCTURE_STANZA_BYTES = 2 * 1024 * 1024;
+    public static final String ACCOUNTS = "users";
 
     private final Cluster cluster;
-    private final SaslMechanisms mechanisms;
-    private final LocalDomains domains;
     private final Endpoints endpoints;
     private final PendingUnbinds unbinds;
     private final SessionContext shared;
@@ -67,20 +42,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
     private final Subscription accountSubscription;
     private final SessionSettings settings;
     private final SessionAdmission admission;
-    private final TaskMonitor reservations;
-    private final ResourceBinder binder;
-    private final ResumptionHistory history;
-    private final SessionMigration migration;
-    private final Subscription migrationSubscription;
     private final AtomicInteger count = new AtomicInteger();
     private final RecentDeletions deletions = new RecentDeletions();
     private volatile boolean open = true;
-    private volatile @Nullable String elsewhere;
+    private volatile @Nullable String redirectHost;
 
     public Sessions(
             Cluster cluster,
-            SaslMechanisms mechanisms,
-            LocalDomains domains,
             Endpoints endpoints,
             PendingUnbinds unbinds,
             SessionContext shared,
@@ -88,19 +56,12 @@ public final class Sessions implements StreamHost, AutoCloseable {
             MeterRegistry registry) {
         this.context = shared.endpoint();
         this.admission = new SessionAdmission(context.limits().capacity(), registry);
-        this.reservations = new TaskMonitor("reserved-addresses", registry);
         this.cluster = cluster;
-        this.mechanisms = mechanisms;
-        this.domains = domains;
         this.endpoints = endpoints;
         this.unbinds = unbinds;
         this.shared = shared;
         this.features = features;
         this.settings = new SessionSettings(cluster.tables(), context.limits());
-        this.binder = new ResourceBinder(this, cluster, endpoints, settings, features::isInfrastructure);
-        this.history = new ResumptionHistory(context.limits().management().remembered());
-        this.migration = new SessionMigration(this, cluster, endpoints);
-        this.migrationSubscription = cluster.directory().listen(migration);
         this.subscription = cluster.directory().listen(new Directory.Listener() {
             @Override
             public void unbound(Binding binding, Directory.Cause cause) {
@@ -110,11 +71,19 @@ public final class Sessions implements StreamHost, AutoCloseable {
         this.accountSubscription = cluster.tables().watch(ACCOUNTS, this::onAccountChanged);
     }
 
-    SessionContext shared() {
+    public SessionContext shared() {
         return shared;
     }
 
-    EndpointContext context() {
+    public SessionAdmission admission() {
+        return admission;
+    }
+
+    public SessionSettings settings() {
+        return settings;
+    }
+
+    public EndpointContext context() {
         return context;
     }
 
@@ -132,19 +101,13 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return count.get();
     }
 
-    @Override
-    public boolean serves(String domain) {
-        return domains.test(domain);
-    }
-
-    @Override
+    /** Returns whether this node accepts new sessions. */
     public boolean accepting() {
         return open && cluster.serving();
     }
 
-    @Override
     public @Nullable String redirectHost() {
-        return elsewhere;
+        return redirectHost;
     }
 
     /**
@@ -153,58 +116,17 @@ public final class Sessions implements StreamHost, AutoCloseable {
      * @param host a name or an address, with an optional port; null accepts streams again
      */
     public void redirectTo(@Nullable String host) {
-        elsewhere = host;
+        redirectHost = host;
     }
 
-    /** Takes over a detached session of another node. Completes with whether the session is here. */
-    CompletionStage<Boolean> adopt(Binding from, EventLoop loop) {
-        return migration.adopt(from, loop).thenApply(ResumeResult.Resumed.class::isInstance);
-    }
-
-    @Override
-    public SaslMechanisms mechanisms() {
-        return mechanisms;
-    }
-
-    @Override
+    /** Returns the number of account deletions that this node has seen. */
     public long accountDeletions() {
         return deletions.count();
     }
 
-    @Override
+    /** Returns whether the account may have been deleted after {@link #accountDeletions} returned {@code seen}. */
     public boolean isDeletedSince(BareJid account, long seen) {
         return deletions.isDeletedSince(account.toString(), seen);
-    }
-
-    @Override
-    public LoginListener logins() {
-        return context.logins();
-    }
-
-    @Override
-    public List<Stanza> welcome(FullJid newcomer) {
-        return features.beforeBindResult(newcomer);
-    }
-
-    /** Returns the maximum resumption timeout for sessions of this account. */
-    Duration maxResumptionTime(BareJid account) {
-        StreamManagementLimits limits = context.limits().management();
-        return features.needsShortResumption(account) ? limits.briefResumption() : limits.resumption();
-    }
-
-    @Override
-    public int maxStanzaBytes(BareJid account) {
-        return features.isInfrastructure(account) ? MAX_INFRASTRUCTURE_STANZA_BYTES : 0;
-    }
-
-    @Override
-    public List<Element> features(boolean authenticated) {
-        return features.offered(authenticated);
-    }
-
-    @Override
-    public @Nullable CompletionStage<Stanza> answerPreAuth(String domain, Iq request, InetAddress peer) {
-        return accepting() ? features.preAuthIq(domain, request, peer) : null;
     }
 
     /** Returns the text set with {@code xmpp motd add}, or null. */
@@ -213,87 +135,19 @@ public final class Sessions implements StreamHost, AutoCloseable {
         return settings.messageOfTheDay();
     }
 
-    @Override
-    public CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
-        Priority priority = priorityOf(account);
-        if (priority != Priority.RESERVED) {
-            return admission.inTurn(stream.loop(), () -> claim(stream, account, resource, priority));
-        }
-        if (stream.peer().getAddress() != null && accepting()) {
-            reservations.watch(ReservedAddresses.record(
-                    cluster.tables(), account, stream.peer().getAddress()));
-        }
-        return admission.immediately(() -> claim(stream, account, resource, priority));
-    }
-
-    private CompletionStage<BindResult> claim(
-            XmppStream stream, BareJid account, @Nullable String resource, Priority priority) {
-        StanzaError full = admission.refusal(priority, stream.peer());
-        if (full != null) {
-            return CompletableFuture.completedFuture(binder.refused(full));
-        }
-        if (!accepting()) {
-            return CompletableFuture.completedFuture(binder.refused(StanzaError.of(
-                    StanzaError.Condition.RESOURCE_CONSTRAINT,
-                    "this node has no cluster now; connect to another node")));
-        }
-        return binder.bind(stream, account, resource);
+    /** Creates a session, which receives no stanzas until it is {@linkplain #register registered}. */
+    public ClientSession create(String id, FullJid jid, XmppStream stream, SessionLifecycle.Phase phase) {
+        return new ClientSession(id, jid, stream, phase, this);
     }
 
     /**
      * Registers a session before its directory entry is committed, so that stanzas can reach it as soon as the entry
      * exists.
      */
-    void register(ClientSession session) {
+    public void register(ClientSession session) {
         endpoints.add(session);
         count.incrementAndGet();
         admission.opened(session);
-    }
-
-    @Override
-    public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String name, int handled) {
-        String id = SessionMigration.sessionId(name);
-        if (migration.isIncoming(id)) {
-            // An earlier attempt is still in progress. The timer runs on another thread, and streams are confined to
-            // their loops.
-            return migration.retryShortly(() -> CompletableFuture.completedFuture(stream)
-                    .thenComposeAsync(same -> resume(stream, account, name, handled), stream.loop()));
-        }
-        ClientSession local = endpoints.get(id) instanceof ClientSession session
-                        && mayResumeAs(session.address().bareJid(), account)
-                ? session
-                : null;
-        if (local != null && !local.isSuperseded()) {
-            return stream.moveTo(local.loop()).thenApply(there -> local.resume(stream, handled));
-        }
-        Binding elsewhere = migration.find(account, name);
-        if (elsewhere != null
-                && mayResumeAs(BareJid.of(elsewhere.account()), account)
-                && (elsewhere.waiting() || !elsewhere.node().equals(cluster.self()))) {
-            return accepting() && (local != null || admission.admitsResumption(priorityOf(account)))
-                    ? admission.immediately(() -> migration.resume(stream, elsewhere, handled))
-                    : CompletableFuture.completedFuture(new ResumeResult.NotNow());
-        }
-        if (local != null && elsewhere != null) {
-            // The entry that ends this node's epoch has not been applied yet.
-            return CompletableFuture.completedFuture(new ResumeResult.NotNow());
-        }
-        context.meters().notResumed();
-        return CompletableFuture.completedFuture(
-                new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, history.handledCount(id, account)));
-    }
-
-    /**
-     * Returns whether a client authenticated as {@code account} may resume a session of {@code former}. An anonymous
-     * user gets a new name with each login (XEP-0175), so knowing the secret session ID is the proof of ownership.
-     */
-    private boolean mayResumeAs(BareJid former, BareJid account) {
-        return former.equals(account)
-                || (former.domain().equals(account.domain()) && isAnonymous(former) && isAnonymous(account));
-    }
-
-    private boolean isAnonymous(BareJid jid) {
-        return AnonymousNames.matchesFormat(jid.local()) && cluster.tables().get(ACCOUNTS, jid.toString()) == null;
     }
 
     /** Updates the session's {@link Availability} attributes in the directory. */
@@ -323,16 +177,16 @@ public final class Sessions implements StreamHost, AutoCloseable {
     /** Unregisters an ended session and removes its directory entry. Called once per session, on its event loop. */
     void ended(ClientSession session) {
         unregister(session);
-        history.add(session);
         FullJid jid = session.address();
         Binding now = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
-        if (!session.isBound() || (now != null && now.session().equals(session.id()))) {
+        if (session.lifecycle().phase() != SessionLifecycle.Phase.ESTABLISHED
+                || (now != null && now.session().equals(session.id()))) {
             unbind(jid, session.id());
         }
     }
 
     /** Removes a session's directory entry, retrying until that succeeds. */
-    void unbind(FullJid jid, String session) {
+    public void unbind(FullJid jid, String session) {
         String account = jid.bareJid().toString();
         unbinds.unbind(session, () -> cluster.directory().unbind(account, jid.resource(), session));
     }
@@ -380,19 +234,15 @@ public final class Sessions implements StreamHost, AutoCloseable {
         }
     }
 
-    /** Called whenever this node starts serving. */
-    public void serves() {
-        migration.onServing();
-    }
-
     /**
-     * This node is fenced or stopping. Resumable sessions lose only their connection, and the others end. A node that stops
+     * Disconnects all clients because this node is fenced or stopping.
+     * Resumable sessions lose only their connection, and the others end. A node that stops
      * without a standby ends resumable sessions too, so that their unacknowledged messages are stored.
      */
     public void disconnectAll(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession session) {
-                if ((session.isResumable() || session.isArriving())
+                if ((session.isResumable() || session.isRestoring())
                         && (open || context.replication().hasStandby())) {
                     session.dropConnection();
                 } else {
@@ -415,7 +265,6 @@ public final class Sessions implements StreamHost, AutoCloseable {
     public void close() {
         open = false;
         subscription.close();
-        migrationSubscription.close();
         accountSubscription.close();
     }
 }

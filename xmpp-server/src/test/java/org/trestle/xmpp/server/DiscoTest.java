@@ -65,7 +65,7 @@ final class DiscoTest {
     }
 
     private Element caps() {
-        return cluster.node(0).core.sessions().features(true).stream()
+        return cluster.node(0).core.clientHost().features(true).stream()
                 .filter(element -> element.is("c", "http://jabber.org/protocol/caps"))
                 .findFirst()
                 .orElseThrow();
@@ -139,10 +139,10 @@ final class DiscoTest {
         assertEquals(node, info.attribute("node"));
         assertEquals(features(asks.get(SERVER, INFO)), features(info));
         asks.refused(Iq.Type.GET, SERVER, node(INFO, caps.attribute("node") + "#x"), Condition.ITEM_NOT_FOUND);
-        assertFalse(cluster.node(0).core.sessions().features(false).contains(caps), "after the login only");
+        assertFalse(cluster.node(0).core.clientHost().features(false).contains(caps), "after the login only");
         assertEquals(
                 caps,
-                cluster.node(1).core.sessions().features(true).stream()
+                cluster.node(1).core.clientHost().features(true).stream()
                         .filter(caps::equals)
                         .findFirst()
                         .orElseThrow(),

@@ -110,7 +110,7 @@ final class Peer {
     CompletableFuture<BindResult> login(TestCluster.Node node, @Nullable String resource) {
         Connection stream = new Connection();
         BareJid account = (BareJid) jid;
-        return CompletableFuture.supplyAsync(() -> node.core.sessions().bind(stream, account, resource), loop)
+        return CompletableFuture.supplyAsync(() -> node.core.clientHost().bind(stream, account, resource), loop)
                 .thenCompose(stage -> stage);
     }
 
@@ -411,7 +411,8 @@ final class Peer {
         Connection stream = fresh.new Connection();
         BareJid account = (BareJid) jid.bare();
         fresh.jid = jid;
-        return CompletableFuture.supplyAsync(() -> node.core.sessions().resume(stream, account, id, count), fresh.loop)
+        return CompletableFuture.supplyAsync(
+                        () -> node.core.clientHost().resume(stream, account, id, count), fresh.loop)
                 .thenCompose(stage -> stage);
     }
 

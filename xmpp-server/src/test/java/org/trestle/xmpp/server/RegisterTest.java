@@ -146,7 +146,7 @@ final class RegisterTest {
                 null,
                 Payload.of(Element.parse(query("<username>" + name + "</username><password>pw</password>"))));
         CompletionStage<Stanza> answer =
-                cluster.node(0).core.sessions().answerPreAuth(SERVER, request, InetAddress.getByName(address));
+                cluster.node(0).core.clientHost().answerPreAuth(SERVER, request, InetAddress.getByName(address));
         assertNotNull(answer);
         return await(answer);
     }

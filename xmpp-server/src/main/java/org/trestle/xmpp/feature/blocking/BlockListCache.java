@@ -107,7 +107,8 @@ final class BlockListCache implements RouteHooks.Filter {
                 return null;
             }
             boolean broadcast = presence.type() == Presence.Type.AVAILABLE
-                    && !(source instanceof ClientSession session && session.hasDirectedPresenceTo(to));
+                    && !(source instanceof ClientSession session
+                            && session.ownPresence().hasDirectedPresenceTo(to));
             return broadcast || source == null ? SILENT : BLOCKED;
         }
         return BLOCKED;

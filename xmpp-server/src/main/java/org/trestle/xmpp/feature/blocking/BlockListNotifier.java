@@ -13,6 +13,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAttribute;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
@@ -22,6 +23,10 @@ import org.trestle.xmpp.xml.Element;
  * the list, sends unavailable presence to newly blocked JIDs, and sends current presence to unblocked ones.
  */
 final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row> {
+    /** Whether the client has requested its block list, and therefore gets pushes (XEP-0191 3.3). */
+    private static final SessionAttribute<Boolean> REQUESTED_BLOCK_LIST =
+            SessionAttribute.flag(BlockingFeature.NAMESPACE);
+
     private final FeatureContext context;
     private final FeatureServices site;
     private final AtomicLong numbers = new AtomicLong();
@@ -36,7 +41,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
         if (jid instanceof FullJid full) {
             Binding binding = site.cluster().directory().binding(full.bareJid().toString(), full.resource());
             if (binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session) {
-                session.mark(BlockingFeature.NAMESPACE);
+                session.set(REQUESTED_BLOCK_LIST, true);
             }
         }
     }
@@ -75,7 +80,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
     }
 
     private void push(ClientSession session, Element element) {
-        if (session.isMarked(BlockingFeature.NAMESPACE)) {
+        if (session.get(REQUESTED_BLOCK_LIST)) {
             FullJid jid = session.address();
             session.deliver(
                     Iq.of(Iq.Type.SET, jid.bareJid(), jid, "block-" + numbers.incrementAndGet(), element), null);
@@ -84,7 +89,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
 
     /** Sends unavailable presence to the blocked JIDs that have received this session's presence. */
     private void withdrawPresence(ClientSession session, BlockList list, Set<Jid> blocked) {
-        for (Jid recipient : session.removeDirectedPresence(list::blocks)) {
+        for (Jid recipient : session.ownPresence().removeDirected(list::blocks)) {
             sendUnavailable(session, recipient);
         }
         for (Jid jid : blocked) {

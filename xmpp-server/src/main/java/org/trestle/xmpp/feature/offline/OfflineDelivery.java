@@ -227,7 +227,7 @@ final class OfflineDelivery implements Directory.Listener {
         } else if (sent.size() > before) {
             now.sent = Collections.unmodifiableSet(sent);
             now.since = timers.nanos();
-            now.count = session.sent();
+            now.count = session.management().sent();
             later(session, account, now, more ? BACKPRESSURE_DELAY : pause(session));
         }
     }
@@ -280,7 +280,7 @@ final class OfflineDelivery implements Directory.Listener {
         }
         // Deliver it as a copy, so that it is not rerouted if the session ends. It stays in the store until it is
         // confirmed.
-        boolean taken = session.deliver(kept.delivered(), null, true) == Endpoint.Delivery.TAKEN;
+        boolean taken = session.deliver(kept.delivered(), null, true) == Endpoint.Delivery.ACCEPTED;
         if (taken) {
             delivered.increment();
         }

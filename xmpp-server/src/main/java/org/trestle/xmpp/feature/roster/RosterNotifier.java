@@ -73,7 +73,7 @@ final class RosterNotifier {
     /** If the roster changed while the session was moving between nodes, pushes every item to its client. */
     void returned(ClientSession session) {
         RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
-        if (session.isInterested() && session.advanceRosterVersion(now.version())) {
+        if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {
             push(session, difference(Roster.EMPTY, now));
         }
     }
@@ -114,7 +114,7 @@ final class RosterNotifier {
     private void notifySession(ClientSession session, Difference difference) {
         BareJid account = session.address().bareJid();
         Presence last = session.presence();
-        boolean isInterested = session.isInterested();
+        boolean isInterested = RosterVersions.isInterested(session);
         for (Roster.Notice notice : difference.notices) {
             if (notice.type() == Presence.Type.SUBSCRIBE ? last != null : isInterested) {
                 session.deliver(
@@ -128,7 +128,7 @@ final class RosterNotifier {
                         null);
             }
         }
-        if (isInterested && session.advanceRosterVersion(difference.version)) {
+        if (isInterested && RosterVersions.advance(session, difference.version)) {
             push(session, difference);
         }
         if (last != null) {

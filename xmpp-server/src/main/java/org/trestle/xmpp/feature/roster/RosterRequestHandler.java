@@ -55,7 +55,7 @@ final class RosterRequestHandler {
             return;
         }
         RosterStore.VersionedRoster held = rosters.of(from.bareJid());
-        session.advanceRosterVersion(held.version());
+        RosterVersions.advance(session, held.version());
         String known = request.element().attribute("ver");
         String now = Long.toString(held.version());
         if (now.equals(known)) {

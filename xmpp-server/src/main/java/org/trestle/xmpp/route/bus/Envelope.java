@@ -3,6 +3,8 @@ package org.trestle.xmpp.route.bus;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.LogPosition;
+import org.trestle.xmpp.endpoint.StanzaOrigin;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -17,7 +19,8 @@ import org.trestle.xmpp.stanza.Stanza;
  * @param session the sender's session ID, or empty if it has none
  * @param sequenceNumber the sender's sequence number, or 0 if duplicates are not filtered
  */
-public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber) {
+public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, String session, int sequenceNumber)
+        implements StanzaOrigin {
     /** A stanza with more hops than this is not forwarded again. */
     public static final int MAX_HOPS = 3;
 
@@ -36,6 +39,16 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     /** Returns the priority with which the stanza is queued. One without a source is the server's own, or was accepted earlier. */
     public Priority priority() {
         return source == null ? Priority.RESERVED : source.priority();
+    }
+
+    @Override
+    public String sequenceId() {
+        return sequenceNumber == 0 ? "" : session;
+    }
+
+    @Override
+    public LogPosition logPosition() {
+        return LogPosition.NONE;
     }
 
     /** Returns the {@code to} address, which every routed stanza has. */

@@ -98,7 +98,7 @@ public final class PresenceTracker implements Directory.Listener {
                 return;
             }
             if (endpoint instanceof ClientSession session) {
-                session.replicatePresence(true, from, sender.session());
+                session.management().replication().presenceReceived(true, from, sender.session());
             }
             share(endpoint, true, sender, to);
         }
@@ -116,7 +116,7 @@ public final class PresenceTracker implements Directory.Listener {
         }
         PresenceOrigin sender = PresenceOrigin.of(from, source);
         if (endpoint instanceof ClientSession session) {
-            session.replicatePresence(false, from, sender.session());
+            session.management().replication().presenceReceived(false, from, sender.session());
         }
         if (ledger.remove(sender, watcher(endpoint, to))) {
             share(endpoint, false, sender, to);

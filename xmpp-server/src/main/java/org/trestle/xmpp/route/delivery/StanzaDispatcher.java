@@ -9,6 +9,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.QueueAdmission;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
@@ -36,7 +37,7 @@ public final class StanzaDispatcher {
     private final Endpoints endpoints;
     private final FailoverBuffer failoverBuffer;
     private final BusLink link;
-    private final PresenceTracker watch;
+    private final PresenceTracker presenceTracker;
     private final StanzaBouncer bounces;
     private final RouteMeters meters;
     private final PeerPriorities priorities;
@@ -46,7 +47,7 @@ public final class StanzaDispatcher {
             RouterParts parts,
             FailoverBuffer failoverBuffer,
             BusLink link,
-            PresenceTracker watch,
+            PresenceTracker presenceTracker,
             StanzaBouncer bounces,
             RouteMeters meters,
             Rerouter reroute) {
@@ -55,7 +56,7 @@ public final class StanzaDispatcher {
         this.endpoints = parts.endpoints();
         this.failoverBuffer = failoverBuffer;
         this.link = link;
-        this.watch = watch;
+        this.presenceTracker = presenceTracker;
         this.bounces = bounces;
         this.meters = meters;
         this.priorities = parts.priorities();
@@ -113,7 +114,7 @@ public final class StanzaDispatcher {
         }
         Stanza stanza = envelope.stanza();
         Priority sender = senderOf(envelope);
-        boolean refusable = sender != null && Endpoint.isRefusable(stanza, sender);
+        boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
         if (!endpoint.reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
             if (refusable) {
                 refuse(endpoint, envelope);
@@ -175,16 +176,16 @@ public final class StanzaDispatcher {
         }
         if (presence != null
                 && presence.type() == Presence.Type.AVAILABLE
-                && watch.refuses(presence, envelope, endpoint)) {
+                && presenceTracker.refuses(presence, envelope, endpoint)) {
             refuse(endpoint, envelope);
             return;
         }
         boolean wasAvailable = presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && watch.isTracked(presence, envelope.source(), endpoint);
+                && presenceTracker.isTracked(presence, envelope.source(), endpoint);
         if (presence != null
                 && presence.type() == Presence.Type.UNAVAILABLE
-                && !watch.onUnavailable(presence, envelope.source(), endpoint)
+                && !presenceTracker.onUnavailable(presence, envelope.source(), endpoint)
                 && envelope.hops() > 0) {
             meters.dropped(StanzaDropReason.GOODBYE_TWICE);
             skipped(endpoint, envelope);
@@ -192,17 +193,22 @@ public final class StanzaDispatcher {
         }
         Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
                 ? endpoint.probed(presence, envelope.source())
-                : endpoint.deliver(stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope));
+                : endpoint.deliver(
+                        stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
             // The recipient believes the sender to be available, so it gets the departure without the sender's content.
             delivery = endpoint.deliver(
-                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()), envelope.source(), true, null);
+                    Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
+                    envelope.source(),
+                    true,
+                    null,
+                    envelope);
         }
         switch (delivery) {
-            case TAKEN -> {
+            case ACCEPTED -> {
                 meters.count(RouteOutcome.DELIVERED);
                 if (presence != null && presence.type() == Presence.Type.AVAILABLE) {
-                    watch.onAvailable(presence, envelope, endpoint);
+                    presenceTracker.onAvailable(presence, envelope, endpoint);
                 }
             }
             case REFUSED -> refuse(endpoint, envelope);
@@ -217,7 +223,7 @@ public final class StanzaDispatcher {
         bounces.bounce(envelope.stanza(), StanzaBouncer.SLOW);
     }
 
-    /** Ends the recipient's stream, because a stanza that is not {@linkplain Endpoint#isRefusable refusable} has no room. */
+    /** Ends the recipient's stream, because a stanza that is not {@linkplain QueueAdmission#isRefusable refusable} has no room. */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
         meters.dropped(StanzaDropReason.TO_SLOW);

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.LogPosition;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
@@ -24,8 +25,7 @@ final class DeliveryBatch implements Runnable {
      */
     private record Event(
             @Nullable Stanza[] stanzas,
-            long entry,
-            int position,
+            LogPosition position,
             @Nullable Jid author) {
         @Nullable
         Stanza to(int recipient) {
@@ -48,7 +48,7 @@ final class DeliveryBatch implements Runnable {
         for (int i = 0; i < stanzas.length; i++) {
             stanzas[i] = factory.to(recipients.get(i).occupant);
         }
-        events.add(new Event(stanzas, entry, position, author));
+        events.add(new Event(stanzas, new LogPosition(entry, position), author));
         return this;
     }
 
@@ -72,7 +72,7 @@ final class DeliveryBatch implements Runnable {
             for (Event event : events) {
                 Stanza stanza = addressed(event.to(i), occupant);
                 if (stanza != null && hooks.applyFilters(stanza, null) == null) {
-                    recipient.deliverFromLog(stanza, event.entry, event.position, event.author);
+                    recipient.deliverFromLog(stanza, event.position, event.author);
                 }
             }
             if (events.size() >= RoomBatcher.FULL_BATCH_TASKS) {

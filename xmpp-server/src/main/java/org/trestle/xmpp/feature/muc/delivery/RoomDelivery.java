@@ -117,7 +117,7 @@ final class RoomDelivery {
         author = null;
     }
 
-    /** Names the occupant who has caused the current event; see {@link Endpoint#deliverFromLog(Stanza, long, int, Jid)}. */
+    /** Names the occupant who has caused the current event; see {@link Endpoint#deliverFromLog}. */
     void author(@Nullable Occupant occupant) {
         author = occupant == null ? null : occupant.jid();
     }

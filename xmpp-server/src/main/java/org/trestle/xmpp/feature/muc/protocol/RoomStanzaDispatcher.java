@@ -255,9 +255,11 @@ public final class RoomStanzaDispatcher {
     private void toRoom(Message message, BareJid room, Endpoint sender) throws RoomException {
         if (message.type() == Message.Type.GROUPCHAT) {
             // A message that the client resends through another node may already have been committed.
-            boolean mayBeDuplicate = sender instanceof ClientSession session && session.hasRecentlyMigrated();
+            boolean mayBeDuplicate = sender instanceof ClientSession session
+                    && session.management().inbound().hasRecentlyMigrated();
             int number = sender.sequenceNumber(); // Valid only while this stanza is being routed.
-            if (sender instanceof ClientSession session && session.wasCommitted(number)) {
+            if (sender instanceof ClientSession session
+                    && session.management().inbound().wasCommitted(number)) {
                 return;
             }
             RoomCommitter.Decision decision = () -> {

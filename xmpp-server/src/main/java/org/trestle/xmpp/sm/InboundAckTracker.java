@@ -1,25 +1,26 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.sm;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
-import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.PendingCommits;
+import org.trestle.xmpp.session.InboundCounter;
 
 /**
- * Tracks a session's inbound stanzas and decides which handled count the client may be told (XEP-0198 4).
+ * Tracks a session's inbound stanzas and decides which handled count the client may be sent (XEP-0198 4).
  *
  * <p>A node that continues the session after a failover reports the count in the replica. That count must not be lower
- * than one that the client was already told. It must also not include stanzas that their recipients' nodes have not
+ * than one that the client has already received. It must also not include stanzas that their recipients' nodes have not
  * received, because those are lost with this node. A count therefore advances in two steps: it is replicated once the
  * recipients' nodes have acknowledged the stanzas, and reported to the client once the standby has acknowledged it.
  * Recipients filter resent stanzas by sequence number.
  *
  * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
  */
-final class InboundAckTracker {
+public final class InboundAckTracker implements InboundCounter {
     /** How long a client waits for a full acknowledgement before it gets a partial one. */
     private static final Duration PARTIAL_ACK_DELAY = Duration.ofSeconds(3);
     /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
@@ -28,12 +29,32 @@ final class InboundAckTracker {
     /** After this many further stanzas {@link #committed} is forgotten, long before the numbers wrap around. */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
+    /** How long after a migration the client may still be resending unacknowledged stanzas. */
+    private static final Duration RESEND_WINDOW = Duration.ofSeconds(30);
+
+    /** The session whose stanzas are tracked. As an executor, it runs tasks on the session's event loop. */
+    interface Host extends Executor {
+        long nanos();
+
+        /** Returns whether the session's changes are being replicated, or will be as soon as there is a standby. */
+        boolean isReplicated();
+
+        boolean hasStandby();
+
+        /** Returns whether this node has stopped serving the session. */
+        boolean isSuperseded();
+
+        /** Runs {@code task} when the other nodes have acknowledged everything that this node has sent so far. */
+        void afterBarrier(Runnable task);
+
+        /** Schedules the replication of {@link InboundAckTracker#delivered()}. */
+        void deliveredCountChanged();
+    }
+
     /** An acknowledgement request that is answered when {@code count} stanzas are safe. */
     private record Request(int count, IntConsumer answer) {}
 
-    private final ClientSession session;
-    private final EndpointContext context;
-    private final ReplicaWriter replicaWriter;
+    private final Host host;
     private final PendingCommits pendingCommits = new PendingCommits();
     private final Deque<Request> requests = new ArrayDeque<>(0);
     private long waitingSince;
@@ -45,7 +66,7 @@ final class InboundAckTracker {
      * standby.
      */
     private int delivered;
-    /** The count that the standby has acknowledged, and that the client may therefore be told. */
+    /** The count that the standby has acknowledged, and that the client may therefore be sent. */
     private int safe;
 
     private boolean barrierInProgress;
@@ -56,10 +77,11 @@ final class InboundAckTracker {
     /** The sequence number of the last room message that was committed before the session moved here; 0 if there is none. */
     private int committed;
 
-    InboundAckTracker(ClientSession session, EndpointContext context, ReplicaWriter replicaWriter) {
-        this.session = session;
-        this.context = context;
-        this.replicaWriter = replicaWriter;
+    private boolean migrated;
+    private long resendWindowStartNanos;
+
+    InboundAckTracker(Host host) {
+        this.host = host;
     }
 
     /** Starts the XEP-0198 count with the next stanza. */
@@ -67,23 +89,24 @@ final class InboundAckTracker {
         uncounted = received;
     }
 
-    int uncounted() {
+    public int uncounted() {
         return uncounted;
     }
 
-    /** Returns the sequence number of the stanza being handled. It is never 0, which stands for no number. */
-    int sequenceNumber() {
+    @Override
+    public int sequenceNumber() {
         return received + 1 == 0 ? 1 : received + 1;
     }
 
-    /** Defers counting the stanza being handled until {@code written} has succeeded or failed. */
-    void deferAckUntil(CompletionStage<?> written) {
-        pendingCommits.add(sequenceNumber(), written, session);
+    @Override
+    public void deferAckUntil(CompletionStage<?> written) {
+        pendingCommits.add(sequenceNumber(), written, host);
     }
 
-    void add() {
+    @Override
+    public void increment() {
         received++;
-        if (replicaWriter.isReplicated()) {
+        if (host.isReplicated()) {
             advanceSafeCount();
         }
     }
@@ -94,12 +117,12 @@ final class InboundAckTracker {
     }
 
     /** Returns the number of stanzas that would survive a failure of this node. */
-    int delivered() {
+    public int delivered() {
         return delivered;
     }
 
-    /** Whether all stanzas received so far count as handled on any node that continues the session. */
-    boolean isSettled() {
+    /** Returns whether all stanzas received so far count as handled on any node that continues the session. */
+    public boolean isSettled() {
         return safe == received - uncounted;
     }
 
@@ -109,7 +132,7 @@ final class InboundAckTracker {
      */
     void whenSafe(IntConsumer answer) {
         if (requests.isEmpty()) {
-            waitingSince = context.nanos();
+            waitingSince = host.nanos();
         } else if (requests.size() >= MAX_PENDING_REQUESTS) {
             requests.remove();
         }
@@ -131,8 +154,8 @@ final class InboundAckTracker {
      */
     void sendPartialAckIfOverdue() {
         Request last = requests.peekLast();
-        if (last != null && context.nanos() - waitingSince > PARTIAL_ACK_DELAY.toNanos()) {
-            waitingSince = context.nanos();
+        if (last != null && host.nanos() - waitingSince > PARTIAL_ACK_DELAY.toNanos()) {
+            waitingSince = host.nanos();
             last.answer.accept(safe);
         }
     }
@@ -148,13 +171,12 @@ final class InboundAckTracker {
         barrierInProgress = true;
         int count = received - uncounted;
         int replicatedCount = delivered;
-        pendingCommits.whenSettled(() -> context.replication().whenSafe(session, () -> {
+        pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
             barrierInProgress = false;
-            if (session.isSuperseded()) {
+            if (host.isSuperseded()) {
                 return; // Commits may have failed without an error to the client, which must send them again.
             }
-            boolean withoutReplica =
-                    !replicaWriter.isReplicated() || !context.replication().hasStandby();
+            boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
             raise(withoutReplica ? count : replicatedCount, count);
             answer();
             advanceSafeCount();
@@ -168,7 +190,7 @@ final class InboundAckTracker {
         }
         if (newDelivered - delivered > 0) {
             delivered = newDelivered;
-            replicaWriter.countsChanged();
+            host.deliveredCountChanged();
         }
     }
 
@@ -180,14 +202,22 @@ final class InboundAckTracker {
         requests.clear();
         if (pendingCommits.settled(received) != received) {
             acknowledgedEarly = true;
-            pendingCommits.whenSettled(() -> acknowledgedEarly = session.isSuperseded());
+            pendingCommits.whenSettled(() -> acknowledgedEarly = host.isSuperseded());
         }
         raise(received - uncounted, received - uncounted);
         return safe;
     }
 
-    /** Restores the counts of a migrated session. */
-    void restore(int before, int count, int lastCommitted) {
+    /**
+     * Restores the counts of a migrated session.
+     *
+     * @param before the number of stanzas that were received before stream management was enabled
+     * @param count the handled count in the replica
+     * @param lastCommitted the sequence number of the last room message in the log, or 0 if there is none
+     */
+    public void restore(int before, int count, int lastCommitted) {
+        migrated = true;
+        restartResendWindow();
         committed = lastCommitted;
         uncounted = before;
         received = before + count;
@@ -195,16 +225,28 @@ final class InboundAckTracker {
         safe = count;
     }
 
-    boolean hasAcknowledgedEarly() {
+    @Override
+    public boolean hasAcknowledgedEarly() {
         return acknowledgedEarly;
     }
 
-    int committed() {
+    /** Restarts the time in which duplicates are expected, because the client of an adopted session has only now resumed. */
+    void restartResendWindow() {
+        resendWindowStartNanos = host.nanos();
+    }
+
+    @Override
+    public boolean hasRecentlyMigrated() {
+        return migrated && host.nanos() - resendWindowStartNanos < RESEND_WINDOW.toNanos();
+    }
+
+    public int committed() {
         return committed;
     }
 
-    /** Room messages of one session are committed in order, so the last committed number covers all earlier ones. */
-    boolean wasCommitted(int sequenceNumber) {
+    @Override
+    public boolean wasCommitted(int sequenceNumber) {
+        // Room messages of one session are committed in order, so the last committed number covers all earlier ones.
         if (sequenceNumber - committed > MAX_RESENT_STANZAS) {
             committed = 0;
         }

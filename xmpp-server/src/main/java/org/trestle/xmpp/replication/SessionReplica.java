@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -11,7 +11,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.trestle.xmpp.endpoint.DuplicateFilter;
+import org.trestle.xmpp.endpoint.LogPosition;
+import org.trestle.xmpp.endpoint.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
@@ -19,7 +24,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * The state from which another node can continue a session. The standby holds one replica per session and applies each
  * change as a replication record. This class is not thread-safe: code that shares an instance synchronizes on it.
  */
-public final class SessionReplica {
+final class SessionReplica {
     private static final int STATE = 2;
     private static final int SENT = 3;
     private static final int COUNTS = 4;
@@ -87,12 +92,12 @@ public final class SessionReplica {
     }
 
     /** Returns the full JID of the session. */
-    public String address() {
+    String address() {
         return address;
     }
 
     /** Returns an estimate of the heap that this replica holds, in bytes. */
-    public long footprint() {
+    long footprint() {
         return REPLICA_OVERHEAD_BYTES
                 + address.length()
                 + state.length
@@ -118,21 +123,18 @@ public final class SessionReplica {
         bytes(out, state.encode());
     }
 
-    /**
-     * Writes the record of an outbound stanza. {@code sender} and {@code number} identify it for {@link DuplicateFilter};
-     * {@code logIndex} and {@code indexInEntry} are its position in the log, or 0 if it does not come from the log.
-     */
-    static void writeSent(
-            ByteBuf out, String sender, int number, long logIndex, int indexInEntry, UnacknowledgedQueue.Sent sent) {
+    /** Writes the record of an outbound stanza. */
+    static void writeSent(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.Sent sent) {
         out.writeByte(SENT);
-        StanzaCodec.text(out, sender);
-        out.writeInt(number);
-        StanzaCodec.number(out, logIndex);
-        StanzaCodec.number(out, indexInEntry);
-        int length = out.writerIndex();
+        StanzaCodec.text(out, origin.sequenceId());
+        out.writeInt(origin.sequenceNumber());
+        LogPosition position = origin.logPosition();
+        StanzaCodec.number(out, position.index());
+        StanzaCodec.number(out, position.indexInEntry());
+        int lengthIndex = out.writerIndex();
         out.writeInt(0);
         write(out, sent);
-        out.setInt(length, out.writerIndex() - length - Integer.BYTES);
+        out.setInt(lengthIndex, out.writerIndex() - lengthIndex - Integer.BYTES);
     }
 
     static void writeCounts(ByteBuf out, int handled, int acknowledged) {
@@ -146,7 +148,7 @@ public final class SessionReplica {
     }
 
     /** Applies the next replication record in the buffer. */
-    public void applyRecord(ByteBuf in) {
+    void applyRecord(ByteBuf in) {
         int kind = in.readByte();
         switch (kind) {
             case STATE -> state = bytes(in);
@@ -156,7 +158,7 @@ public final class SessionReplica {
                 if (!sender.isEmpty()) {
                     duplicateFilter.isNew(sender, number);
                 }
-                output(StanzaCodec.number(in), (int) StanzaCodec.number(in));
+                advanceLogPosition(StanzaCodec.number(in), (int) StanzaCodec.number(in));
                 byte[] sent = new byte[in.readInt()];
                 in.readBytes(sent);
                 unacknowledged.add(sent);
@@ -181,7 +183,7 @@ public final class SessionReplica {
 
     // Stanzas from the replicated log.
 
-    private void output(long newLogIndex, int newIndexInEntry) {
+    private void advanceLogPosition(long newLogIndex, int newIndexInEntry) {
         if (newLogIndex != 0) {
             logIndex = newLogIndex;
             indexInEntry = newIndexInEntry;
@@ -200,25 +202,25 @@ public final class SessionReplica {
      * @param shared whether another replica holds the same payload and is charged for it
      * @return false if the stanzas queued for the client exceed the limits
      */
-    public boolean appendFromLog(
+    boolean appendFromLog(
             Stanza stanza, long newLogIndex, int newIndexInEntry, boolean shared, StreamManagementLimits limits) {
-        LogStanza output = new LogStanza(newLogIndex, newIndexInEntry, stanza, shared ? stanza.payload().length : 0);
-        if (followsLog && output.isAfter(logIndex, indexInEntry)) {
-            fromLog.add(output);
+        LogStanza logStanza = new LogStanza(newLogIndex, newIndexInEntry, stanza, shared ? stanza.payload().length : 0);
+        if (followsLog && logStanza.isAfter(logIndex, indexInEntry)) {
+            fromLog.add(logStanza);
             bytes += stanza.footprint();
-            sharedBytes += output.sharedBytes;
+            sharedBytes += logStanza.sharedBytes;
         }
         return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
     }
 
     /** Stops queuing stanzas from the log, because the session's new node delivers them itself. */
-    public void stopFollowingLog() {
+    void stopFollowingLog() {
         followsLog = false;
     }
 
     // Full snapshots.
 
-    public void write(ByteBuf out) {
+    void write(ByteBuf out) {
         StanzaCodec.text(out, address);
         bytes(out, state);
         out.writeInt(handled).writeInt(acknowledged);
@@ -239,8 +241,8 @@ public final class SessionReplica {
         StanzaCodec.number(out, fromLog.isEmpty() ? indexInEntry : fromLog.getLast().indexInEntry);
     }
 
-    /** Notes the sequence number of a room message of the client that is in the log; 0 stands for none. */
-    public void committed(int number) {
+    /** Records the sequence number of a room message of the client that is in the log; 0 stands for none. */
+    void committed(int number) {
         if (number != 0 && (committed == 0 || number - committed > 0)) {
             committed = number;
         }
@@ -251,33 +253,33 @@ public final class SessionReplica {
     }
 
     /** Encodes the replica for the node that takes the session over. Earlier releases ignore the trailing sequence number. */
-    public void writeForHandover(ByteBuf out) {
+    void writeForHandover(ByteBuf out) {
         write(out);
         out.writeInt(committed);
     }
 
-    public static SessionReplica readHandover(ByteBuf in) {
-        SessionReplica copy = read(in);
-        copy.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
-        return copy;
+    static SessionReplica readHandover(ByteBuf in) {
+        SessionReplica replica = read(in);
+        replica.committed = in.readableBytes() >= Integer.BYTES ? in.readInt() : 0;
+        return replica;
     }
 
-    public static SessionReplica read(ByteBuf in) {
+    static SessionReplica read(ByteBuf in) {
         String address = StanzaCodec.text(in);
-        SessionReplica copy =
+        SessionReplica replica =
                 new SessionReplica(address, bytes(in), in.readInt(), in.readInt(), new DuplicateFilter(), 0, 0);
         for (long count = StanzaCodec.number(in); count > 0; count--) {
             byte[] sent = bytes(in);
-            copy.unacknowledged.add(sent);
-            copy.bytes += sent.length;
+            replica.unacknowledged.add(sent);
+            replica.bytes += sent.length;
         }
-        copy.duplicateFilter = DuplicateFilter.read(in);
+        replica.duplicateFilter = DuplicateFilter.read(in);
         for (long count = StanzaCodec.number(in); count > 0; count--) {
-            copy.present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
+            replica.present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
         }
-        copy.logIndex = StanzaCodec.number(in);
-        copy.indexInEntry = (int) StanzaCodec.number(in);
-        return copy;
+        replica.logIndex = StanzaCodec.number(in);
+        replica.indexInEntry = (int) StanzaCodec.number(in);
+        return replica;
     }
 
     private static void write(ByteBuf out, UnacknowledgedQueue.Sent sent) {
@@ -311,12 +313,12 @@ public final class SessionReplica {
     }
 
     /** Returns a throwaway replica that consumes the records of an unknown session. */
-    public static SessionReplica unknown() {
+    static SessionReplica unknown() {
         return new SessionReplica("", new byte[0], 0, 0, new DuplicateFilter(), 0, 0);
     }
 
     /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
-    public void rerouteUnacknowledged(FailoverRouting router, String session) {
+    void rerouteUnacknowledged(FailoverRouting router, String session) {
         for (UnacknowledgedQueue.Sent sent : unacknowledged()) {
             router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
         }
@@ -356,7 +358,7 @@ public final class SessionReplica {
         return duplicateFilter;
     }
 
-    Set<PresenceSender> present() {
+    Set<PresenceSender> presenceSenders() {
         return Set.copyOf(present);
     }
 

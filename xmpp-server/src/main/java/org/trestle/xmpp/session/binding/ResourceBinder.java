@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.session.binding;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +14,12 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.policy.ConflictPolicy;
+import org.trestle.xmpp.policy.SessionSettings;
+import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.XmppStream;
@@ -54,7 +60,7 @@ final class ResourceBinder {
     }
 
     /** A bind request in progress, and the result that its client is waiting for. */
-    private record Claim(XmppStream stream, ConflictPolicy policy, int names, CompletableFuture<BindResult> result) {}
+    private record Claim(XmppStream stream, ConflictPolicy policy, int attempt, CompletableFuture<BindResult> result) {}
 
     CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
         CompletableFuture<BindResult> result = new CompletableFuture<>();
@@ -116,10 +122,10 @@ final class ResourceBinder {
             case REPLACE -> claim(claim, jid);
             case REFUSE -> claim.result.complete(refused(RESOURCE_IN_USE));
             case RENAME -> {
-                if (claim.names > MAX_RENAME_ATTEMPTS) {
+                if (claim.attempt > MAX_RENAME_ATTEMPTS) {
                     claim.result.complete(refused(RESOURCE_IN_USE));
                 } else {
-                    claim(new Claim(claim.stream, claim.policy, claim.names + 1, claim.result), names.renamed(jid));
+                    claim(new Claim(claim.stream, claim.policy, claim.attempt + 1, claim.result), names.renamed(jid));
                 }
             }
         }
@@ -142,7 +148,8 @@ final class ResourceBinder {
                     "the cluster has no memory left for more sessions; try again later")));
             return;
         }
-        ClientSession session = new ClientSession(cluster.self() + "." + names.of(8), jid, claim.stream, sessions);
+        ClientSession session =
+                sessions.create(cluster.self() + "." + names.of(8), jid, claim.stream, SessionLifecycle.Phase.BINDING);
         if (former != null && !former.node().equals(cluster.self())) {
             session.guardOrderAfterRebind();
         }
@@ -158,11 +165,11 @@ final class ResourceBinder {
                 failed(claim, session, failed);
             } else if (binding.isEmpty()) {
                 // Another session bound the resource first, so this session has no directory entry to remove.
-                session.bound();
+                session.lifecycle().establish();
                 session.closed();
                 resolveConflict(claim, jid);
             } else {
-                session.bound();
+                session.lifecycle().establish();
                 claim.result.complete(new BindResult.Bound(jid, session));
             }
         }));

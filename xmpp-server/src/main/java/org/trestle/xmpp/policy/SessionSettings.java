@@ -1,34 +1,31 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.policy;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.policy.ConflictPolicy;
-import org.trestle.xmpp.policy.SessionLimits;
-import org.trestle.xmpp.policy.Setting;
 
 /**
  * The effective cluster-wide session settings: the operator's value if there is one, or else the default. Thread-safe.
  */
-final class SessionSettings {
+public final class SessionSettings {
     private final Tables tables;
     private final SessionLimits limits;
 
-    SessionSettings(Tables tables, SessionLimits limits) {
+    public SessionSettings(Tables tables, SessionLimits limits) {
         this.tables = tables;
         this.limits = limits;
     }
 
-    int maxSessions() {
+    public int maxSessions() {
         Integer set = Setting.MAX_SESSIONS.get(tables);
         return set == null ? limits.maxSessions() : set;
     }
 
     @Nullable
-    String messageOfTheDay() {
+    public String messageOfTheDay() {
         return Setting.MOTD.get(tables);
     }
 
-    ConflictPolicy conflictPolicy() {
+    public ConflictPolicy conflictPolicy() {
         ConflictPolicy set = Setting.RESOURCE_CONFLICT.get(tables);
         return set == null ? ConflictPolicy.REPLACE : set;
     }

@@ -1,9 +1,10 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
 import org.trestle.xmpp.stanza.Message;
 
 final class EarlyStanzaTest {

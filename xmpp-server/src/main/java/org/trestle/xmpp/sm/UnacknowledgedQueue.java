@@ -1,18 +1,18 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.sm;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.endpoint.EndpointMemory;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. It holds only values and is
  * changed only here, so that a replica can mirror it. Counts are unsigned 32-bit integers that wrap around.
  */
-final class UnacknowledgedQueue {
+public final class UnacknowledgedQueue {
 
     /**
      * A stanza that the client may or may not have received.
@@ -21,9 +21,9 @@ final class UnacknowledgedQueue {
      * @param at when it was first sent
      * @param position the directory's log index on this node at that time
      */
-    record Sent(Stanza stanza, boolean copy, Instant at, long position) {
+    public record Sent(Stanza stanza, boolean copy, Instant at, long position) {
         /** Wraps a stanza from the log that the session's node did not report as sent before it failed. */
-        static Sent fromLog(Stanza stanza) {
+        public static Sent fromLog(Stanza stanza) {
             return new Sent(stanza, true, Instant.EPOCH, 0);
         }
 
@@ -33,18 +33,21 @@ final class UnacknowledgedQueue {
     }
 
     private final Queue<Sent> queue = new ArrayDeque<>(4);
-    private final EndpointMemory memory;
+    private final Consumer<Stanza> retain;
+    private final Consumer<Stanza> release;
     private long bytes;
     private int acknowledged;
 
-    UnacknowledgedQueue(EndpointMemory memory) {
-        this.memory = memory;
+    /** {@code retain} and {@code release} account for the memory of each stanza that enters or leaves the queue. */
+    UnacknowledgedQueue(Consumer<Stanza> retain, Consumer<Stanza> release) {
+        this.retain = retain;
+        this.release = release;
     }
 
-    void add(Sent sent) {
+    public void add(Sent sent) {
         queue.add(sent);
         bytes += sent.stanza().footprint();
-        memory.retain(sent.stanza());
+        retain.accept(sent.stanza());
     }
 
     /** Removes the stanzas up to the client's count. Returns false and changes nothing if the count is out of range. */
@@ -58,7 +61,7 @@ final class UnacknowledgedQueue {
         for (int i = 0; i < newlyAcknowledged; i++) {
             Stanza stanza = queue.remove().stanza();
             bytes -= stanza.footprint();
-            memory.release(stanza);
+            release.accept(stanza);
         }
         return true;
     }
@@ -76,11 +79,11 @@ final class UnacknowledgedQueue {
         return bytes;
     }
 
-    List<Sent> all() {
+    public List<Sent> all() {
         return List.copyOf(queue);
     }
 
-    int acknowledged() {
+    public int acknowledged() {
         return acknowledged;
     }
 
@@ -93,7 +96,7 @@ final class UnacknowledgedQueue {
      *     only the standby read from the log.
      * @param now the send time to record for those stanzas from the log
      */
-    void restore(int count, List<Sent> sent, @Nullable Integer clientCount, Instant now) {
+    public void restore(int count, List<Sent> sent, @Nullable Integer clientCount, Instant now) {
         acknowledged = count;
         sent.stream().filter(each -> !each.isFromLog()).forEach(this::add);
         if (clientCount != null && !acknowledge(clientCount) && clientCount - acknowledged > queue.size()) {
@@ -107,7 +110,7 @@ final class UnacknowledgedQueue {
     List<Sent> drain() {
         List<Sent> all = all();
         acknowledged = sent();
-        all.forEach(sent -> memory.release(sent.stanza()));
+        all.forEach(sent -> release.accept(sent.stanza()));
         queue.clear();
         bytes = 0;
         return all;

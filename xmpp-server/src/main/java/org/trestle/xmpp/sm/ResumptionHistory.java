@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.sm;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -9,14 +9,14 @@ import org.trestle.xmpp.jid.BareJid;
  * Keeps the handled counts of recently ended resumable sessions. A client that resumes too late is told the count, so
  * that it resends only the later stanzas (XEP-0198 5). Thread-safe.
  */
-final class ResumptionHistory {
+public final class ResumptionHistory {
 
     private record EndedSession(BareJid account, int handledCount) {}
 
     private final Map<String, EndedSession> byId;
 
     /** @param maxSessions the number of sessions to remember */
-    ResumptionHistory(int maxSessions) {
+    public ResumptionHistory(int maxSessions) {
         byId = new LinkedHashMap<>() {
             @Override
             protected boolean removeEldestEntry(Map.Entry<String, EndedSession> eldest) {
@@ -25,12 +25,9 @@ final class ResumptionHistory {
         };
     }
 
-    void add(ClientSession session) {
-        Integer handledCount = session.handledCount();
-        if (handledCount != null) {
-            synchronized (byId) {
-                byId.put(session.id(), new EndedSession(session.address().bareJid(), handledCount));
-            }
+    void add(String id, BareJid account, int handledCount) {
+        synchronized (byId) {
+            byId.put(id, new EndedSession(account, handledCount));
         }
     }
 

@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
  * @param uncounted the number of inbound stanzas handled before stream management was enabled (XEP-0198 4)
  * @param rosterVersion the roster version that the client has; negative if it has not requested its roster
  * @param motdSent whether the message of the day was sent
- * @param marks the flags that features have set on the session
+ * @param attributes the encoded entries of all other session attributes
  * @param presence the last broadcast presence; null while the session is not available
  * @param directed the recipients of directed presence
  */
@@ -26,7 +26,7 @@ record SessionState(
         int uncounted,
         long rosterVersion,
         boolean motdSent,
-        Set<String> marks,
+        Set<String> attributes,
         @Nullable Presence presence,
         Set<Jid> directed) {
 
@@ -36,8 +36,8 @@ record SessionState(
         out.writeInt(uncounted);
         out.writeLong(rosterVersion);
         out.writeBoolean(motdSent);
-        StanzaCodec.number(out, marks.size());
-        marks.forEach(mark -> StanzaCodec.text(out, mark));
+        StanzaCodec.number(out, attributes.size());
+        attributes.forEach(entry -> StanzaCodec.text(out, entry));
         StanzaCodec.number(out, directed.size());
         directed.forEach(jid -> StanzaCodec.text(out, jid.toString()));
         if (presence != null) {
@@ -52,15 +52,15 @@ record SessionState(
         int uncounted = in.readInt();
         long rosterVersion = in.readLong();
         boolean motdSent = in.readBoolean();
-        Set<String> marks = new LinkedHashSet<>();
+        Set<String> attributes = new LinkedHashSet<>();
         for (long count = StanzaCodec.number(in); count > 0; count--) {
-            marks.add(StanzaCodec.text(in));
+            attributes.add(StanzaCodec.text(in));
         }
         Set<Jid> directed = new LinkedHashSet<>();
         for (long count = StanzaCodec.number(in); count > 0; count--) {
             directed.add(Jid.of(StanzaCodec.text(in)));
         }
         Presence presence = in.isReadable() && StanzaCodec.read(in) instanceof Presence decoded ? decoded : null;
-        return new SessionState(resumptionSeconds, uncounted, rosterVersion, motdSent, marks, presence, directed);
+        return new SessionState(resumptionSeconds, uncounted, rosterVersion, motdSent, attributes, presence, directed);
     }
 }

@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.session.binding;
 
 import java.security.SecureRandom;
 import java.util.HexFormat;

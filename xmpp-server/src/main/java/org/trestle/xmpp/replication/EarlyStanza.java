@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
 
 /**
  * A stanza that was delivered to a migrating session before its replica arrived. The sender's session and sequence

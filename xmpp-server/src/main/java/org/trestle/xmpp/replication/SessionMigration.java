@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -13,15 +13,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.accounts.AnonymousNames;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.sm.DetachedStream;
+import org.trestle.xmpp.sm.RemoteResumption;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
@@ -31,19 +34,9 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
  * detached session. One log entry moves the session in the directory, and this node then fetches the state from the
  * node that last had it.
  */
-final class SessionMigration implements Directory.Listener {
+final class SessionMigration implements RemoteResumption {
     private static final Logger LOG = LoggerFactory.getLogger(SessionMigration.class);
 
-    /**
-     * Separates the session ID from the local part in the resumption ID of an anonymous user, who gets a new name with
-     * each login.
-     */
-    private static final char ID_SEPARATOR = '/';
-    /**
-     * How long the senders' nodes buffer stanzas for a session of a failed node. After that, the standby adopts the
-     * session.
-     */
-    private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
     /** How long a resuming client waits for its previous node to answer or be declared lost. */
     private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(8);
 
@@ -54,7 +47,7 @@ final class SessionMigration implements Directory.Listener {
      * A previous node that is still running forwards the stanzas sent to it before the move was known. The restore
      * waits this long for them, so that they can be put in order.
      */
-    private static final int STRAGGLERS_MILLIS = 150;
+    private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
     /** A session whose migration to this node is in progress. */
     private record Migration(ClientSession session, CompletableFuture<SessionReplica> replica) {}
@@ -62,52 +55,25 @@ final class SessionMigration implements Directory.Listener {
     private final Sessions sessions;
     private final Cluster cluster;
     private final Endpoints endpoints;
-    private final SessionReplication replication;
+    private final SessionReplicator replicator;
     private final Timers timers;
     private final Map<String, Migration> incoming = new ConcurrentHashMap<>();
 
-    /** False while a starting node replays old log entries. */
-    private volatile boolean hasServed;
-
-    SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints) {
+    SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
         this.sessions = sessions;
         this.cluster = cluster;
         this.endpoints = endpoints;
-        this.replication = sessions.shared().replication();
+        this.replicator = replicator;
         this.timers = sessions.context().timers();
     }
 
-    /** Returns the resumption ID that the client is given (XEP-0198 3). */
-    static String resumptionId(ClientSession session) {
-        String local = session.address().bareJid().local();
-        return AnonymousNames.matchesFormat(local) ? session.id() + ID_SEPARATOR + local : session.id();
-    }
-
-    static String sessionId(String name) {
-        int of = name.indexOf(ID_SEPARATOR);
-        return of < 0 ? name : name.substring(0, of);
-    }
-
-    /** Returns the directory entry of the session with this resumption ID, or null if there is none. */
-    @Nullable
-    Binding find(BareJid account, String name) {
-        int of = name.indexOf(ID_SEPARATOR);
-        String owner = of < 0 ? account.toString() : name.substring(of + 1) + '@' + account.domain();
-        for (Binding binding : cluster.directory().bindings(owner)) {
-            if (binding.session().equals(sessionId(name))) {
-                return binding;
-            }
-        }
-        return null;
-    }
-
-    /** Returns whether a migration of the session to this node is in progress. Thread-safe. */
-    boolean isIncoming(String session) {
+    @Override
+    public boolean isIncoming(String session) {
         return incoming.containsKey(session);
     }
 
     /** Runs {@code task} after a short delay, for retries. */
-    <T> CompletionStage<T> retryShortly(Supplier<? extends CompletionStage<T>> task) {
+    private <T> CompletionStage<T> retryShortly(Supplier<? extends CompletionStage<T>> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         timers.after(
                 POLL_INTERVAL,
@@ -121,12 +87,8 @@ final class SessionMigration implements Directory.Listener {
         return result;
     }
 
-    /**
-     * Resumes a session of another node for a client that has connected to this one.
-     *
-     * @param acknowledged how many stanzas the client has received
-     */
-    CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, int acknowledged) {
+    @Override
+    public CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, int acknowledged) {
         return migrate(stream, known, acknowledged, () -> claim(known, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
     }
 
@@ -160,8 +122,7 @@ final class SessionMigration implements Directory.Listener {
             Binding known,
             @Nullable Integer acknowledged,
             Supplier<CompletionStage<Optional<Binding>>> move) {
-        ClientSession session = new ClientSession(known.session(), jid(known), stream, sessions);
-        session.awaitReplica();
+        ClientSession session = sessions.create(known.session(), jid(known), stream, SessionLifecycle.Phase.RESTORING);
         Migration now = new Migration(session, new CompletableFuture<>());
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
@@ -171,8 +132,8 @@ final class SessionMigration implements Directory.Listener {
         move.get()
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : now.replica.thenApply(
-                                replica -> (Runnable) () -> session.restore(replica, moved.get(), acknowledged)))
+                        : now.replica.thenApply(replica -> (Runnable) () -> SessionSnapshots.restore(
+                                session, replica, moved.get(), acknowledged, sessions.shared())))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
                     endpoints.expect(session.id(), false);
@@ -185,8 +146,8 @@ final class SessionMigration implements Directory.Listener {
         restore.run();
         if (session.isSuperseded()) {
             session.dropConnection();
-            return new ResumeResult
-                    .NotNow(); // The node was fenced meanwhile; it keeps the session for the next attempt.
+            // The node was fenced meanwhile. It keeps the session for the next attempt.
+            return new ResumeResult.NotNow();
         }
         sessions.context().meters().resumed();
         return new ResumeResult.Resumed(session, session.management().handled());
@@ -205,7 +166,7 @@ final class SessionMigration implements Directory.Listener {
         return notFound();
     }
 
-    private static FullJid jid(Binding binding) {
+    static FullJid jid(Binding binding) {
         return BareJid.of(binding.account()).withResource(binding.resource());
     }
 
@@ -232,7 +193,7 @@ final class SessionMigration implements Directory.Listener {
     private void queryHostNode(Binding known, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
         Binding now = cluster.directory().binding(known.account(), known.resource());
         if (now != null && !location.isDone()) {
-            replication.hostsSession(now.node(), known.session()).whenComplete((has, failed) -> {
+            replicator.hostsSession(now.node(), known.session()).whenComplete((has, failed) -> {
                 if (Boolean.TRUE.equals(has)) {
                     location.complete(Optional.of(now));
                 } else {
@@ -263,83 +224,12 @@ final class SessionMigration implements Directory.Listener {
     }
 
     /**
-     * Handles a session whose node was lost or fenced. That node suspends its local instance. The standby ends the
-     * session if it has no replica, and otherwise adopts it unless the client resumes soon.
+     * Registers a session that the log has moved to this node, and fetches its state.
+     *
+     * @param isReplay whether this node is replaying old log entries at startup
      */
-    @Override
-    public void suspended(Binding before, Binding after) {
-        if (before.node().equals(cluster.self()) && endpoints.get(before.session()) instanceof ClientSession session) {
-            session.suspend();
-            session.dropConnection(); // A stream error would make the client forget its resumption ID.
-            // A node that has recovered from fencing keeps the session as its own replica.
-            if (!after.node().equals(cluster.self()) || !(session.isResumable() || session.isArriving())) {
-                session.onLoop(session::closeAfterMigration);
-            }
-        }
-        if (!after.node().equals(cluster.self())) {
-            return;
-        }
-        if (hasState(after.session()) || before.node().equals(cluster.self())) {
-            inherit(after);
-        } else {
-            cluster.bus().whenDrained(before.node(), () -> inherit(after));
-        }
-    }
-
-    /** Called when this node starts serving, to handle the sessions that were assigned to it in the meantime. */
-    void onServing() {
-        hasServed = true;
-        cluster.directory().waiting().forEach(this::inherit);
-    }
-
-    /**
-     * Schedules the adoption of an orphaned session, or ends it if there is no state for it. This does nothing until
-     * the node is serving, because a starting node replays old log entries about sessions that have long since moved.
-     */
-    private void inherit(Binding known) {
-        if (!cluster.serving() || waiting(known) == null) {
-            return;
-        }
-        if (hasState(known.session())) {
-            scheduleAdoption(known);
-        } else {
-            sessions.unbind(jid(known), known.session());
-        }
-    }
-
-    /** Whether this node has a replica of the session, or the session itself from before it was fenced. */
-    private boolean hasState(String id) {
-        return replication.hasReplica(id)
-                || (endpoints.get(id) instanceof ClientSession session
-                        && (session.isResumable() || session.isArriving()));
-    }
-
-    /** Returns the session's current directory entry if it is still waiting for takeover by this node, or else null. */
-    private @Nullable Binding waiting(Binding known) {
-        Binding now = cluster.directory().binding(known.account(), known.resource());
-        return now != null
-                        && now.waiting()
-                        && now.session().equals(known.session())
-                        && now.node().equals(cluster.self())
-                ? now
-                : null;
-    }
-
-    private void scheduleAdoption(Binding known) {
-        timers.after(ADOPTION_DELAY, () -> {
-            Binding now = waiting(known);
-            if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
-                adopt(now, loop);
-            }
-        });
-    }
-
-    @Override
-    public void moved(Binding before, Binding after) {
-        if (!after.node().equals(cluster.self())) {
-            return;
-        }
-        if (!isIncoming(after.session()) && hasServed && cluster.bus().loop() instanceof EventLoop loop) {
+    void movedHere(Binding before, Binding after, boolean isReplay) {
+        if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
             // The move has committed after its timeout, possibly while this node is fenced. The client will retry.
             migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
@@ -348,7 +238,7 @@ final class SessionMigration implements Directory.Listener {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
             sessions.shared().failover().sessionArrived(after);
-            replication.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
+            replicator.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);
                 } else if (before.waiting() && !isRecovered) {
@@ -356,7 +246,8 @@ final class SessionMigration implements Directory.Listener {
                 } else {
                     now.session
                             .loop()
-                            .schedule(() -> now.replica.complete(replica), STRAGGLERS_MILLIS, TimeUnit.MILLISECONDS);
+                            .schedule(
+                                    () -> now.replica.complete(replica), IN_FLIGHT_GRACE_MILLIS, TimeUnit.MILLISECONDS);
                 }
             });
         }

@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.sm;
 
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
@@ -11,7 +11,7 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 
 /** The placeholder stream of a session that has migrated to this node without its client. */
-record DetachedStream(EventLoop loop) implements XmppStream {
+public record DetachedStream(EventLoop loop) implements XmppStream {
     private static final InetSocketAddress NO_PEER = InetSocketAddress.createUnresolved("away", 0);
 
     @Override

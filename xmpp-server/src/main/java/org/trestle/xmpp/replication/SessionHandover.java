@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -26,7 +26,11 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.DrainingNodes;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.sm.ResumableStream;
 import org.trestle.xmpp.stanza.StanzaCodec;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /**
  * Moves detached sessions off a node that is draining or stopping, and adopts those of other such nodes. The draining node
@@ -57,6 +61,8 @@ public final class SessionHandover {
 
     private final Cluster cluster;
     private final Sessions sessions;
+    private final SessionMigration migration;
+    private final SessionReplicator replicator;
     private final EndpointContext context;
     private final DrainingNodes draining;
     private final Supplier<? extends EventExecutor> loops;
@@ -76,9 +82,16 @@ public final class SessionHandover {
     private volatile @Nullable Subscription watching;
 
     /** @param loops chooses the event loop of each adopted session */
-    public SessionHandover(Cluster cluster, Sessions sessions, Supplier<? extends EventExecutor> loops) {
+    SessionHandover(
+            Cluster cluster,
+            Sessions sessions,
+            SessionMigration migration,
+            SessionReplicator replicator,
+            Supplier<? extends EventExecutor> loops) {
         this.cluster = cluster;
         this.sessions = sessions;
+        this.migration = migration;
+        this.replicator = replicator;
         this.context = sessions.context();
         this.draining = new DrainingNodes(cluster.tables());
         this.loops = loops;
@@ -89,7 +102,9 @@ public final class SessionHandover {
         if (watching != null || !sessions.accepting() || !(loops.get() instanceof EventLoop loop)) {
             return CompletableFuture.completedFuture(REFUSED);
         }
-        return sessions.adopt(from, loop).thenApply(adopted -> adopted ? ADOPTED : SKIPPED);
+        return migration
+                .adopt(from, loop)
+                .thenApply(result -> result instanceof ResumeResult.Resumed ? ADOPTED : SKIPPED);
     }
 
     /** Starts or ends the handover of this node's sessions. While it is on, this node adopts none. Calls must not overlap. */
@@ -146,8 +161,8 @@ public final class SessionHandover {
                     && here.session().equals(session.id())
                     && here.node().equals(cluster.self())
                     && session.isDetached()
-                    && (overdue || session.isSettled())) {
-                session.offered();
+                    && (overdue || ResumableStream.of(session).inbound().isSettled())) {
+                session.markOffered();
                 request(here);
             } else {
                 inFlight.remove(session.id());
@@ -169,15 +184,12 @@ public final class SessionHandover {
                         !isUnchanged(each.destination) || context.nanos() - each.nanos > RESTORE_TIMEOUT.toNanos());
         departures.forEach((id, departure) -> {
             if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(id)) {
-                sessions.shared()
-                        .replication()
-                        .hostsSession(departure.destination.node(), id)
-                        .whenComplete((restored, failed) -> {
-                            if (Boolean.TRUE.equals(restored)) {
-                                departures.remove(id, departure);
-                            }
-                            inFlight.remove(id);
-                        });
+                replicator.hostsSession(departure.destination.node(), id).whenComplete((restored, failed) -> {
+                    if (Boolean.TRUE.equals(restored)) {
+                        departures.remove(id, departure);
+                    }
+                    inFlight.remove(id);
+                });
             }
         });
     }

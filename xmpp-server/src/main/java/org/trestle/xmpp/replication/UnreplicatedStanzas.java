@@ -1,4 +1,4 @@
-package org.trestle.xmpp.session;
+package org.trestle.xmpp.replication;
 
 import java.util.ArrayDeque;
 import java.util.Deque;

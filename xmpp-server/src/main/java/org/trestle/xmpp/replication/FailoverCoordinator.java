@@ -1,0 +1,204 @@
+package org.trestle.xmpp.replication;
+
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.Sessions;
+import org.trestle.xmpp.sm.RemoteResumption;
+import org.trestle.xmpp.stream.StreamError;
+
+/**
+ * Directs this node's part in a failover. It is the one place where the events of a failover reach sessions and replicas:
+ *
+ * <ol>
+ *   <li>{@link #onServingChanged}: a node that loses its quorum suspends its sessions and closes their connections.
+ *   <li>{@link #suspended}: one log entry declares the node lost and assigns its resumable sessions to its standby. The standby
+ *       ends those without a replica, and schedules the adoption of the others.
+ *   <li>{@link #moved}: the client resumes on some node, or the standby adopts the session. {@link SessionMigration} on the new node
+ *       commits the move, and fetches the state from the {@link ReplicaStore} of the previous one.
+ *   <li>{@link #unbound}: if the session ends instead, the standby reroutes its unacknowledged stanzas.
+ * </ol>
+ *
+ * <p>Meanwhile, the routers of the senders buffer the stanzas for these sessions. The directory events arrive on the thread that
+ * applies the log, in the same order on every node.
+ */
+public final class FailoverCoordinator implements Directory.Listener {
+    /**
+     * How long the senders' nodes buffer stanzas for a session of a failed node. After that, the standby adopts the
+     * session.
+     */
+    private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
+
+    private final Cluster cluster;
+    private final Sessions sessions;
+    private final Endpoints endpoints;
+    private final Timers timers;
+    private final SessionReplicator replicator;
+    private final ReplicaStore store;
+    private final SessionMigration migration;
+    private final StreamError fencedError;
+    private final List<Subscription> subscriptions;
+
+    /** False while a starting node replays old log entries, whose replicas were lost with the previous process. */
+    private volatile boolean hasServed;
+
+    private volatile boolean acceptsSessions = true;
+
+    /** @param fencedError ends the sessions that are not resumable when this node loses its quorum */
+    public FailoverCoordinator(
+            Cluster cluster,
+            Sessions sessions,
+            Endpoints endpoints,
+            SessionReplicator replicator,
+            StreamError fencedError) {
+        this.cluster = cluster;
+        this.sessions = sessions;
+        this.endpoints = endpoints;
+        this.timers = sessions.context().timers();
+        this.replicator = replicator;
+        this.store = replicator.store();
+        this.migration = new SessionMigration(sessions, cluster, endpoints, replicator);
+        this.fencedError = fencedError;
+        this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
+    }
+
+    /** Returns the part that resumes sessions of other nodes for clients that connect to this one. */
+    public RemoteResumption remoteResumption() {
+        return migration;
+    }
+
+    /** Creates the part that moves detached sessions off a draining node. {@code loops} chooses the event loop of an adopted session. */
+    public SessionHandover newHandover(Supplier<? extends EventExecutor> loops) {
+        return new SessionHandover(cluster, sessions, migration, replicator, loops);
+    }
+
+    /** Suspended sessions continue from the state that the standby had received. */
+    private void onServingChanged(boolean serving) {
+        if (serving) {
+            hasServed = true;
+            replicator.onServing();
+            if (acceptsSessions) {
+                // Sessions may have been assigned to this node while it was not serving.
+                cluster.directory().waiting().forEach(this::takeOver);
+            }
+            return;
+        }
+        for (EventLoop loop : endpoints.loops()) {
+            loop.execute(() -> endpoints.on(loop, endpoint -> {
+                if (endpoint instanceof ClientSession session) {
+                    session.suspend();
+                }
+            }));
+        }
+        if (acceptsSessions) {
+            sessions.disconnectAll(fencedError);
+        }
+    }
+
+    /** Handles a session whose node was lost or fenced, on that node and on its standby. */
+    @Override
+    public void suspended(Binding before, Binding after) {
+        store.suspended(before, after);
+        if (!acceptsSessions) {
+            return;
+        }
+        boolean wasHere = before.node().equals(cluster.self());
+        boolean isAssignedHere = after.node().equals(cluster.self());
+        if (wasHere && endpoints.get(before.session()) instanceof ClientSession session) {
+            session.suspend();
+            session.dropConnection(); // A stream error would make the client forget its resumption ID.
+            // A node that has recovered from fencing keeps the session as its own replica.
+            if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
+                session.onLoop(session::closeAfterMigration);
+            }
+        }
+        if (!isAssignedHere) {
+            return;
+        }
+        if (wasHere || hasState(after.session())) {
+            takeOver(after);
+        } else {
+            // The session's first snapshot may be among the last frames of the lost node.
+            cluster.bus().whenDrained(before.node(), () -> takeOver(after));
+        }
+    }
+
+    /** Handles the move of a session, on the node that hands its state over and on the node that restores it. */
+    @Override
+    public void moved(Binding before, Binding after) {
+        if (hasServed) {
+            store.moved(before, after);
+        }
+        if (acceptsSessions && after.node().equals(cluster.self())) {
+            migration.movedHere(before, after, !hasServed);
+        }
+    }
+
+    @Override
+    public void unbound(Binding binding, Directory.Cause cause) {
+        store.unbound(binding);
+    }
+
+    /**
+     * Schedules the adoption of an orphaned session, or ends it if there is no state for it. This does nothing until
+     * the node is serving, because a starting node replays old log entries about sessions that have long since moved.
+     */
+    private void takeOver(Binding known) {
+        if (!cluster.serving() || waiting(known) == null) {
+            return;
+        }
+        if (hasState(known.session())) {
+            scheduleAdoption(known);
+        } else {
+            sessions.unbind(SessionMigration.jid(known), known.session());
+        }
+    }
+
+    /** Returns whether this node has a replica of the session, or the session itself from before it was fenced. */
+    private boolean hasState(String id) {
+        return store.hasReplica(id)
+                || (endpoints.get(id) instanceof ClientSession session
+                        && (session.isResumable() || session.isRestoring()));
+    }
+
+    /** Returns the session's current directory entry if it is still waiting for takeover by this node, or else null. */
+    private @Nullable Binding waiting(Binding known) {
+        Binding now = cluster.directory().binding(known.account(), known.resource());
+        return now != null
+                        && now.waiting()
+                        && now.session().equals(known.session())
+                        && now.node().equals(cluster.self())
+                ? now
+                : null;
+    }
+
+    private void scheduleAdoption(Binding known) {
+        timers.after(ADOPTION_DELAY, () -> {
+            Binding now = waiting(known);
+            if (now != null && cluster.bus().loop() instanceof EventLoop loop) {
+                migration.adopt(now, loop);
+            }
+        });
+    }
+
+    /** Stops taking over sessions because the server is closing. The node still hands over the state that it holds. */
+    public void stopAcceptingSessions() {
+        acceptsSessions = false;
+    }
+
+    /** Stops all failover work and replication. */
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+        replicator.close();
+    }
+}

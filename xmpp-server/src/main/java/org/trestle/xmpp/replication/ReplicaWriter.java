@@ -1,0 +1,300 @@
+package org.trestle.xmpp.replication;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.DuplicateFilter;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointMemory;
+import org.trestle.xmpp.endpoint.LogPosition;
+import org.trestle.xmpp.endpoint.StanzaOrigin;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.MemoryLimits;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceSender;
+import org.trestle.xmpp.sm.ResumableStream;
+import org.trestle.xmpp.sm.StreamReplication;
+import org.trestle.xmpp.sm.UnacknowledgedQueue;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Replicates one resumable session: it encodes the session's changes as records for the standby, and withholds output until the
+ * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
+ */
+final class ReplicaWriter implements StreamReplication {
+    /** The duplicate filter keeps this many senders while the node is short of memory. */
+    private static final int SENDERS_UNDER_PRESSURE = 64;
+
+    private enum Mode {
+        /** The session is not resumable, has ended, or is suspended. */
+        OFF,
+        /** The session is moving here. Its output is buffered, and duplicates are filtered when the replica has arrived. */
+        AWAITING_REPLICA,
+        /** Changes are replicated whenever this node has a standby. */
+        ACTIVE,
+        /** Replication is interrupted for lack of memory, and starts again when the session's queue is small. */
+        PAUSED
+    }
+
+    /** A stanza that exists only on this node until the standby acknowledges it, because its sender cannot resend it. */
+    private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
+
+    private final ResumableStream stream;
+    private final ClientSession session;
+    private final SessionReplicator replicator;
+    private final Deque<SoleCopy> soleCopies = new ArrayDeque<>(0);
+    private Mode mode;
+    private @Nullable DuplicateFilter duplicateFilter;
+    private @Nullable List<EarlyStanza> buffered;
+    private @Nullable UnreplicatedStanzas withheld;
+
+    // The position of the last stanza that the replicated log has produced for the session.
+    private long lastLogIndex;
+    private int lastIndexInEntry;
+
+    private boolean isDirty;
+    private boolean isStateDirty;
+
+    ReplicaWriter(ResumableStream stream, SessionReplicator replicator) {
+        this.stream = stream;
+        this.session = stream.session();
+        this.replicator = replicator;
+        this.mode = session.isRestoring() ? Mode.AWAITING_REPLICA : Mode.OFF;
+    }
+
+    static ReplicaWriter of(ClientSession session) {
+        return (ReplicaWriter) session.management().replication();
+    }
+
+    // Starting and stopping.
+
+    @Override
+    public void start() {
+        mode = Mode.ACTIVE;
+        session.memory().replicated(replicator.hasStandby());
+        if (replicator.hasStandby()) {
+            replicator.replicateSnapshot(session);
+        }
+    }
+
+    @Override
+    public void stop() {
+        if (isWriting()) {
+            replicator.deleteReplica(session);
+        }
+        switchOff();
+    }
+
+    @Override
+    public void suspend() {
+        switchOff();
+        soleCopies.forEach(each ->
+                replicator.router().routeWhenServing(session.id(), each.stanza, each.sequenceId, each.sequenceNumber));
+        soleCopies.clear();
+    }
+
+    private void switchOff() {
+        if (mode != Mode.AWAITING_REPLICA) {
+            mode = Mode.OFF;
+        }
+        session.memory().replicated(false);
+    }
+
+    /** Removes the replica from the standby until the session's queue is small. */
+    void pause() {
+        if (mode == Mode.ACTIVE) {
+            stop();
+            mode = Mode.PAUSED;
+        }
+    }
+
+    private void pauseIfTooLarge() {
+        if (isWriting() && session.memory().isTooLargeToReplicate()) {
+            session.context().memory().replicas().recordRefusal();
+            pause();
+        }
+    }
+
+    @Override
+    public void tick() {
+        EndpointMemory memory = session.memory();
+        memory.replicated(isWriting());
+        if (mode == Mode.PAUSED
+                && memory.backlogBytes() <= MemoryLimits.SMALL_BACKLOG_BYTES
+                && !memory.isTooLargeToReplicate()) {
+            start();
+        }
+        if (duplicateFilter != null && session.admission().isUnderPressure()) {
+            duplicateFilter.trim(SENDERS_UNDER_PRESSURE);
+        }
+    }
+
+    @Override
+    public boolean isReplicated() {
+        return mode == Mode.ACTIVE;
+    }
+
+    private boolean isWriting() {
+        return mode == Mode.ACTIVE && replicator.hasStandby();
+    }
+
+    // Duplicate detection.
+
+    @Override
+    public boolean isNew(String sequenceId, int sequenceNumber) {
+        if (mode == Mode.AWAITING_REPLICA) {
+            return true;
+        }
+        if (duplicateFilter == null) {
+            duplicateFilter = new DuplicateFilter();
+        }
+        return duplicateFilter.isNew(sequenceId, sequenceNumber);
+    }
+
+    @Override
+    public void advanceLogPosition(LogPosition position) {
+        lastLogIndex = position.index();
+        lastIndexInEntry = position.indexInEntry();
+    }
+
+    @Override
+    public long footprint() {
+        return duplicateFilter == null ? 0 : duplicateFilter.footprint();
+    }
+
+    // Replication records.
+
+    @Override
+    public void replicate(UnacknowledgedQueue.Sent sent, @Nullable StanzaSource source, StanzaOrigin origin) {
+        pauseIfTooLarge();
+        if (isWriting()) {
+            SessionReplica.writeSent(replicator.nextRecord(session), origin, sent);
+            if (origin.sequenceNumber() != 0 && source instanceof Endpoint local && !local.isResumable()) {
+                soleCopies.add(new SoleCopy(sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
+                replicator.whenReplicated(session, soleCopies::poll);
+            }
+        }
+    }
+
+    @Override
+    public void presenceReceived(boolean available, Jid sender, String senderSession) {
+        if (isWriting()) {
+            SessionReplica.writePresence(
+                    replicator.nextRecord(session), available, new PresenceSender(sender.toString(), senderSession));
+        }
+    }
+
+    @Override
+    public void countsChanged() {
+        if (!isDirty && isWriting()) {
+            isDirty = true;
+            replicator.markDirty(session, this);
+        }
+    }
+
+    @Override
+    public void stateChanged() {
+        pauseIfTooLarge();
+        if (mode == Mode.ACTIVE) {
+            isStateDirty = true;
+            countsChanged();
+        }
+    }
+
+    /** Writes the scheduled records. It is called at the end of the event loop iteration. */
+    void writeScheduledRecords() {
+        isDirty = false;
+        if (mode == Mode.PAUSED || session.isClosed()) {
+            return;
+        }
+        if (isStateDirty) {
+            isStateDirty = false;
+            SessionReplica.writeState(replicator.nextRecord(session), SessionSnapshots.state(session));
+        }
+        SessionReplica.writeCounts(
+                replicator.nextRecord(session),
+                stream.inbound().delivered(),
+                stream.unacknowledged().acknowledged());
+    }
+
+    // Output that waits for the standby.
+
+    @Override
+    public void sendWhenReplicated(Stanza stanza) {
+        UnreplicatedStanzas queue = withheld == null ? new UnreplicatedStanzas(stream::sendNow) : withheld;
+        withheld = queue;
+        queue.add(stanza);
+        replicator.whenReplicated(session, queue);
+    }
+
+    @Override
+    public int withheld() {
+        return withheld == null ? 0 : withheld.size();
+    }
+
+    @Override
+    public void releaseWithheld(int remaining) {
+        while (withheld != null && withheld.size() > remaining) {
+            withheld.run();
+        }
+    }
+
+    @Override
+    public void discardWithheld() {
+        if (withheld != null) {
+            withheld.clear();
+            withheld = null;
+        }
+    }
+
+    // Migration between nodes.
+
+    @Override
+    public void bufferUntilRestored(UnacknowledgedQueue.Sent sent, StanzaOrigin origin) {
+        if (buffered == null) {
+            buffered = new ArrayList<>();
+        }
+        buffered.add(new EarlyStanza(sent, origin.sequenceId(), origin.sequenceNumber()));
+        session.memory().retain(sent.stanza());
+    }
+
+    @Override
+    public List<UnacknowledgedQueue.Sent> drainBuffered() {
+        return removeBuffered().stream().map(EarlyStanza::sent).toList();
+    }
+
+    private List<EarlyStanza> removeBuffered() {
+        List<EarlyStanza> all = buffered == null ? List.of() : buffered;
+        buffered = null;
+        all.forEach(each -> session.memory().release(each.sent().stanza()));
+        return all;
+    }
+
+    /** Returns a replica with the session's state, counts and duplicate filter, but without its queue. */
+    SessionReplica newReplica() {
+        return new SessionReplica(
+                session.address().toString(),
+                SessionSnapshots.state(session),
+                stream.inbound().delivered(),
+                stream.unacknowledged().acknowledged(),
+                duplicateFilter == null ? new DuplicateFilter() : duplicateFilter,
+                lastLogIndex,
+                lastIndexInEntry);
+    }
+
+    /** Continues from a replica, and queues the buffered stanzas that the replica does not already contain. */
+    void restore(SessionReplica replica) {
+        mode = Mode.OFF;
+        duplicateFilter = replica.duplicateFilter();
+        lastLogIndex = replica.logIndex();
+        lastIndexInEntry = replica.indexInEntry();
+        for (EarlyStanza each : EarlyStanza.inOrder(removeBuffered())) {
+            if (each.sequenceNumber() == 0 || isNew(each.sender(), each.sequenceNumber())) {
+                stream.unacknowledged().add(each.sent());
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package org.trestle.xmpp.session;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a client session in three independent dimensions: whether it is established, whether this node still serves
+ * it, and whether its client is connected. Queries are thread-safe. Transitions run on the session's event loop, unless they
+ * are marked as thread-safe.
+ */
+public final class SessionLifecycle {
+    /** How far the session has been set up. A session starts in one of the first two phases and ends up in the third. */
+    public enum Phase {
+        /** The directory entry of a new session is being committed. */
+        BINDING,
+        /** The session is moving here from another node, and its replica has not been restored yet. */
+        RESTORING,
+        /** The setup is over. If the directory entry is missing in this phase, something else has removed it. */
+        ESTABLISHED
+    }
+
+    /** Which node serves the session. The states are passed in this order and never in reverse. */
+    public enum Ownership {
+        /** This node serves the session. */
+        LOCAL,
+        /**
+         * This node's epoch has ended. Nothing is committed, acknowledged or replicated, and the session can continue only
+         * through a move in the directory.
+         */
+        SUSPENDED,
+        /** Another instance of the session has taken over its directory entry and its queued stanzas. */
+        MOVED
+    }
+
+    /** Whether the session has a connection. */
+    public enum Connection {
+        ATTACHED,
+        /** The connection is about to be closed. Stanzas that the stream has already read are ignored. */
+        DISCONNECTING,
+        /** The session has no connection and waits to be resumed. */
+        DETACHED
+    }
+
+    private volatile Phase phase;
+    private volatile Ownership ownership = Ownership.LOCAL;
+    private volatile Connection connection = Connection.ATTACHED;
+    private @Nullable List<Runnable> afterRestore;
+
+    SessionLifecycle(Phase initial) {
+        phase = initial;
+    }
+
+    public Phase phase() {
+        return phase;
+    }
+
+    public Ownership ownership() {
+        return ownership;
+    }
+
+    public Connection connection() {
+        return connection;
+    }
+
+    /** Ends the setup, and runs the tasks that were waiting for the replica. */
+    public void establish() {
+        phase = Phase.ESTABLISHED;
+        List<Runnable> tasks = afterRestore;
+        afterRestore = null;
+        if (tasks != null) {
+            tasks.forEach(Runnable::run);
+        }
+    }
+
+    /** Runs {@code task} as soon as the session is not waiting for its replica. */
+    public void whenRestored(Runnable task) {
+        if (phase != Phase.RESTORING) {
+            task.run();
+            return;
+        }
+        if (afterRestore == null) {
+            afterRestore = new ArrayList<>(1);
+        }
+        afterRestore.add(task);
+    }
+
+    /** Advances the ownership. A transition to an earlier state is ignored. Thread-safe. */
+    void advance(Ownership next) {
+        synchronized (this) {
+            if (next.compareTo(ownership) > 0) {
+                ownership = next;
+            }
+        }
+    }
+
+    public void attach() {
+        connection = Connection.ATTACHED;
+    }
+
+    public void detach() {
+        connection = Connection.DETACHED;
+    }
+
+    void beginDisconnect() {
+        if (connection == Connection.ATTACHED) {
+            connection = Connection.DISCONNECTING;
+        }
+    }
+
+    /** Ends the transitional state of a session that turned out not to be detachable. */
+    void endDisconnect() {
+        if (connection == Connection.DISCONNECTING) {
+            connection = Connection.ATTACHED;
+        }
+    }
+}

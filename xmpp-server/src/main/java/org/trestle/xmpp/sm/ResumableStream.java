@@ -1,0 +1,432 @@
+package org.trestle.xmpp.sm;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.StanzaOrigin;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.StreamManager;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.XmppStream;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/**
+ * Stream management (XEP-0198) for one session. It counts inbound stanzas, keeps outbound stanzas until the client
+ * acknowledges them, and lets the session outlive its connection for a limited time. Confined to the session's event
+ * loop.
+ */
+public final class ResumableStream implements StreamManager, InboundAckTracker.Host {
+    /**
+     * With this many unacknowledged stanzas, an acknowledgement is requested immediately instead of at the next tick.
+     */
+    private static final int ACK_REQUEST_STANZAS = 16;
+
+    private static final int ACK_REQUEST_BYTES = 64 * 1024;
+
+    private enum Mode {
+        /** The client has not enabled stream management. */
+        DISABLED,
+        /** The session is moving here, and its output is buffered until its replica has been restored. */
+        RESTORING,
+        ENABLED
+    }
+
+    private final ClientSession session;
+    private final StreamManagers shared;
+    private final EndpointContext context;
+    private final StreamManagementLimits limits;
+    private final UnacknowledgedQueue unacknowledged;
+    private final StreamReplication replication;
+    private final InboundAckTracker inbound;
+
+    private Mode mode;
+    private volatile Duration timeout = Duration.ZERO;
+    private boolean ackRequested;
+    private boolean resending;
+    private long ackRequestedAtNanos;
+    private int detachCount;
+    private Timers.@Nullable Timer expiryTimer;
+
+    ResumableStream(ClientSession session, StreamManagers shared) {
+        this.session = session;
+        this.shared = shared;
+        this.context = shared.context();
+        this.limits = context.limits().management();
+        this.mode = session.isRestoring() ? Mode.RESTORING : Mode.DISABLED;
+        this.unacknowledged = new UnacknowledgedQueue(session.memory()::retain, session.memory()::release);
+        this.inbound = new InboundAckTracker(this);
+        this.replication = shared.replication().apply(this);
+    }
+
+    /** Returns the stream management of a session. */
+    public static ResumableStream of(ClientSession session) {
+        return (ResumableStream) session.management();
+    }
+
+    public ClientSession session() {
+        return session;
+    }
+
+    public UnacknowledgedQueue unacknowledged() {
+        return unacknowledged;
+    }
+
+    @Override
+    public StreamReplication replication() {
+        return replication;
+    }
+
+    @Override
+    public @Nullable Enabled enable(boolean resume, int seconds) {
+        if (isEnabled()) {
+            return null;
+        }
+        mode = Mode.ENABLED;
+        inbound.begin();
+        if (!resume || limits.resumption().isZero()) {
+            return new Enabled(null, 0);
+        }
+        Duration asked = Duration.ofSeconds(seconds);
+        Duration limit = shared.maxResumptionTime(session.address().bareJid());
+        timeout = seconds == 0 || asked.compareTo(limit) > 0 ? limit : asked;
+        replication.start();
+        return new Enabled(ResumptionIds.of(session), (int) timeout.toSeconds());
+    }
+
+    @Override
+    public boolean isEnabled() {
+        return mode == Mode.ENABLED;
+    }
+
+    @Override
+    public int handled() {
+        return isEnabled() ? inbound.handled() : 0;
+    }
+
+    @Override
+    public void whenDurable(IntConsumer task) {
+        inbound.whenSafe(task);
+    }
+
+    @Override
+    public InboundAckTracker inbound() {
+        return inbound;
+    }
+
+    /** Returns the resumption timeout, which is zero if the session is not resumable. */
+    public Duration timeout() {
+        return timeout;
+    }
+
+    @Override
+    public boolean isResumable() {
+        return !timeout.isZero();
+    }
+
+    @Override
+    public boolean write(Stanza stanza, @Nullable StanzaSource source, boolean copy, StanzaOrigin origin) {
+        if (mode == Mode.DISABLED) {
+            return session.stream().send(stanza);
+        }
+        UnacknowledgedQueue.Sent sent = new UnacknowledgedQueue.Sent(
+                stanza, copy, context.timers().now(), shared.position().getAsLong());
+        if (mode == Mode.RESTORING) {
+            replication.bufferUntilRestored(sent, origin);
+            return true;
+        }
+        unacknowledged.add(sent);
+        replication.replicate(sent, source, origin);
+        if (!session.isDetached()) {
+            send(stanza);
+        } else if (isQueueFull()) {
+            context.meters().detachedQueueFull();
+            session.end(null);
+        }
+        return true;
+    }
+
+    private void send(Stanza stanza) {
+        if (isResumable()) {
+            replication.sendWhenReplicated(stanza);
+        } else {
+            sendNow(stanza);
+        }
+    }
+
+    /** Writes a stanza that is already in the unacknowledged queue to the stream. */
+    public void sendNow(Stanza stanza) {
+        session.stream().send(stanza);
+        requestAckIfDue();
+    }
+
+    @Override
+    public void ending() {
+        replication.releaseWithheld(0);
+    }
+
+    /** Requests an acknowledgement if enough stanzas or bytes are unacknowledged. */
+    private void requestAckIfDue() {
+        int written = unacknowledged.size() - replication.withheld();
+        if (!ackRequested
+                && !resending
+                && (written >= ACK_REQUEST_STANZAS || (written > 0 && unacknowledged.bytes() >= ACK_REQUEST_BYTES))) {
+            requestAck();
+        }
+    }
+
+    @Override
+    public void requestAck() {
+        ackRequested = true;
+        ackRequestedAtNanos = context.nanos();
+        session.stream().requestAcknowledgement();
+    }
+
+    @Override
+    public void requestAckOnce() {
+        if (isEnabled() && !ackRequested) {
+            requestAck();
+        }
+    }
+
+    @Override
+    public boolean isOverdue() {
+        if (!isEnabled() || session.isDetached()) {
+            return false;
+        }
+        if (ackRequested) {
+            long now = context.nanos();
+            long limit = context.limits().pingTimeout().toNanos();
+            return now - ackRequestedAtNanos > limit && now - session.lastReceivedNanos() > limit;
+        }
+        if (unacknowledged.size() > 0) {
+            requestAck();
+        }
+        return false;
+    }
+
+    @Override
+    public int sent() {
+        return unacknowledged.sent();
+    }
+
+    @Override
+    public boolean hasAcknowledged(int count) {
+        return unacknowledged.acknowledged() - count >= 0;
+    }
+
+    @Override
+    public boolean isQueueFull() {
+        return unacknowledged.size() >= limits.stanzas() || unacknowledged.bytes() >= limits.bytes();
+    }
+
+    @Override
+    public @Nullable StreamError acknowledged(int count) {
+        if (!unacknowledged.acknowledge(count)) {
+            return tooHigh(count);
+        }
+        // A client can claim stanzas that are still withheld. They are no longer charged, so they must not stay here.
+        replication.releaseWithheld(unacknowledged.size());
+        ackRequested = false;
+        replication.countsChanged();
+        requestAckIfDue();
+        session.writable();
+        return null;
+    }
+
+    // Replication and migration between nodes.
+
+    /** Enables stream management for a migrated session whose counts and queue have been restored. */
+    public void enableRestored(Duration resumptionTimeout, boolean clientConnected) {
+        mode = Mode.ENABLED;
+        timeout = resumptionTimeout;
+        replication.start();
+        if (clientConnected) {
+            resend();
+        } else {
+            detach();
+        }
+    }
+
+    /**
+     * Returns the query of a session that continues on another stream. The session keeps its own token. It takes the
+     * stream's only if it has none, as when its replica came from a node of an earlier release.
+     */
+    public static WebQuery resumedQuery(WebQuery ofSession, WebQuery ofStream) {
+        boolean adopt = ofSession.token().isEmpty()
+                && (!ofStream.token().isEmpty() || ofSession.room().isEmpty());
+        return adopt ? ofStream : ofSession;
+    }
+
+    /** Returns the error for a client that acknowledges more stanzas than it was sent (XEP-0198 6). */
+    private StreamError tooHigh(int count) {
+        String sent = Integer.toUnsignedString(unacknowledged.sent());
+        String claimed = Integer.toUnsignedString(count);
+        return new StreamError(
+                StreamError.Condition.UNDEFINED_CONDITION,
+                "You acknowledged " + claimed + " stanzas, but I only sent you " + sent + " so far.",
+                null,
+                Element.of("handled-count-too-high", Namespaces.STREAM_MANAGEMENT)
+                        .attribute("h", claimed)
+                        .attribute("send-count", sent)
+                        .build());
+    }
+
+    @Override
+    public void detach() {
+        replication.discardWithheld();
+        session.lifecycle().detach();
+        ackRequested = false;
+        int detachNumber = ++detachCount;
+        expiryTimer = context.timers()
+                .after(
+                        timeout,
+                        () -> session.onLoop(() -> {
+                            if (session.isDetached() && detachNumber == detachCount) {
+                                context.meters().resumptionExpired();
+                                session.end(null);
+                            }
+                        }));
+        context.meters().lost();
+        session.disconnected();
+    }
+
+    /**
+     * Resumes the session on another stream (XEP-0198 5).
+     *
+     * @param acknowledged the number of stanzas that the client has received
+     */
+    ResumeResult resume(XmppStream other, int acknowledged) {
+        if (session.isSuperseded()) {
+            return new ResumeResult.NotNow();
+        }
+        if (session.stream() instanceof DetachedStream) {
+            inbound.restartResendWindow();
+        }
+        if (session.isClosed() || !isResumable()) {
+            return new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, handled());
+        }
+        StreamError error = acknowledged(acknowledged);
+        if (error != null) {
+            return new ResumeResult.Broken(error);
+        }
+        if (!session.isDetached()) {
+            session.disconnected();
+            session.stream()
+                    .abandon(StreamError.of(
+                            StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
+        }
+        session.lifecycle().attach();
+        ackRequested = false;
+        cancelExpiry();
+        session.reconnected(other);
+        resend();
+        session.setCsiQueue(null);
+        context.meters().resumed();
+        int handled = inbound.acknowledgeAllOnResume();
+        WebQuery query = resumedQuery(session.query(), other.query());
+        if (!query.equals(session.query())) {
+            session.query(query);
+            session.replicateState();
+        }
+        return new ResumeResult.Resumed(session, handled);
+    }
+
+    /**
+     * Resends the unacknowledged stanzas. No acknowledgement is requested meanwhile, because the request would overtake
+     * the response to {@code <resume/>}, which the stanzas wait for.
+     */
+    private void resend() {
+        replication.discardWithheld();
+        resending = true;
+        unacknowledged.all().forEach(sent -> send(sent.stanza()));
+        resending = false;
+    }
+
+    @Override
+    public void recordFinalCount() {
+        if (isResumable()) {
+            shared.history().add(session.id(), session.address().bareJid(), handled());
+        }
+    }
+
+    @Override
+    public void releaseQueue() {
+        cancelExpiry();
+        if (session.lifecycle().ownership() == SessionLifecycle.Ownership.MOVED) {
+            replication.discardWithheld();
+            unacknowledged.drain();
+            replication.drainBuffered();
+            return;
+        }
+        replication.stop();
+        List<UnacknowledgedQueue.Sent> left = new ArrayList<>(unacknowledged.drain());
+        left.addAll(replication.drainBuffered());
+        for (UnacknowledgedQueue.Sent sent : left) {
+            shared.failover()
+                    .rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id());
+        }
+    }
+
+    @Override
+    public void tick() {
+        inbound.sendPartialAckIfOverdue();
+        replication.tick();
+    }
+
+    private void cancelExpiry() {
+        Timers.Timer timer = expiryTimer;
+        expiryTimer = null;
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+
+    // The view that the inbound tracker has of the session.
+
+    @Override
+    public void execute(Runnable task) {
+        session.onLoop(task);
+    }
+
+    @Override
+    public long nanos() {
+        return context.nanos();
+    }
+
+    @Override
+    public boolean isReplicated() {
+        return replication.isReplicated();
+    }
+
+    @Override
+    public boolean hasStandby() {
+        return context.replication().hasStandby();
+    }
+
+    @Override
+    public boolean isSuperseded() {
+        return session.isSuperseded();
+    }
+
+    @Override
+    public void afterBarrier(Runnable task) {
+        context.replication().whenSafe(session, task);
+    }
+
+    @Override
+    public void deliveredCountChanged() {
+        replication.countsChanged();
+    }
+}

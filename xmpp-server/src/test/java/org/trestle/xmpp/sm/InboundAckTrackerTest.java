@@ -1,0 +1,224 @@
+package org.trestle.xmpp.sm;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class InboundAckTrackerTest {
+    private final FakeHost host = new FakeHost();
+    private final InboundAckTracker tracker = new InboundAckTracker(host);
+    private final List<Integer> acks = new ArrayList<>();
+
+    /** A replicated session whose barriers complete when the test says so. */
+    private static final class FakeHost implements InboundAckTracker.Host {
+        final Queue<Runnable> barriers = new ArrayDeque<>();
+        long nanos;
+        boolean hasStandby = true;
+        boolean superseded;
+        int replicatedCounts;
+
+        @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+
+        @Override
+        public long nanos() {
+            return nanos;
+        }
+
+        @Override
+        public boolean isReplicated() {
+            return true;
+        }
+
+        @Override
+        public boolean hasStandby() {
+            return hasStandby;
+        }
+
+        @Override
+        public boolean isSuperseded() {
+            return superseded;
+        }
+
+        @Override
+        public void afterBarrier(Runnable task) {
+            barriers.add(task);
+        }
+
+        @Override
+        public void deliveredCountChanged() {
+            replicatedCounts++;
+        }
+    }
+
+    private void receive(int stanzas) {
+        for (int i = 0; i < stanzas; i++) {
+            tracker.increment();
+        }
+    }
+
+    private void completeBarrier() {
+        host.barriers.remove().run();
+    }
+
+    private void completeAllBarriers() {
+        while (!host.barriers.isEmpty()) {
+            completeBarrier();
+        }
+    }
+
+    @Test
+    void acknowledgesOnlyAfterTheRecipientsHaveTheStanzaAndTheStandbyHasTheCount() {
+        receive(1);
+        tracker.whenSafe(acks::add);
+        assertEquals(0, tracker.delivered());
+
+        completeBarrier();
+        assertEquals(1, tracker.delivered());
+        assertEquals(1, host.replicatedCounts);
+        assertEquals(List.of(), acks);
+        assertFalse(tracker.isSettled());
+
+        completeBarrier();
+        assertEquals(List.of(1), acks);
+        assertTrue(tracker.isSettled());
+        assertTrue(host.barriers.isEmpty());
+    }
+
+    @Test
+    void aBarrierDoesNotCoverStanzasThatArriveDuringIt() {
+        receive(3);
+        assertEquals(1, host.barriers.size());
+        completeBarrier();
+        assertEquals(1, tracker.delivered());
+        completeBarrier();
+        assertEquals(3, tracker.delivered());
+    }
+
+    @Test
+    void oneBarrierIsEnoughWithoutAStandby() {
+        host.hasStandby = false;
+        receive(1);
+        tracker.whenSafe(acks::add);
+        completeBarrier();
+        assertEquals(List.of(1), acks);
+    }
+
+    @Test
+    void stanzasBeforeEnablingHaveSequenceNumbersButAreNotCounted() {
+        tracker.restore(5, 0, 0);
+        receive(2);
+        assertEquals(2, tracker.handled());
+        assertEquals(8, tracker.sequenceNumber());
+    }
+
+    @Test
+    void aPendingCommitDelaysItsStanzaAndAllLaterOnes() {
+        receive(1);
+        completeAllBarriers();
+        CompletableFuture<Void> commit = new CompletableFuture<>();
+        tracker.deferAckUntil(commit);
+        receive(2);
+        tracker.whenSafe(acks::add);
+        completeAllBarriers();
+        assertEquals(1, tracker.handled());
+        assertEquals(List.of(), acks);
+
+        commit.completeExceptionally(new IllegalStateException("the client receives an error instead"));
+        completeAllBarriers();
+        assertEquals(3, tracker.handled());
+        assertEquals(List.of(3), acks);
+    }
+
+    @Test
+    void aSupersededSessionAcknowledgesNothingMore() {
+        receive(1);
+        tracker.whenSafe(acks::add);
+        completeBarrier();
+        host.superseded = true;
+        completeAllBarriers();
+        assertEquals(List.of(), acks);
+    }
+
+    @Test
+    void anOverdueRequestGetsTheSafeCountAndLaterTheFullOne() {
+        receive(1);
+        completeAllBarriers();
+        receive(1);
+        tracker.whenSafe(acks::add);
+        tracker.sendPartialAckIfOverdue();
+        assertEquals(List.of(), acks);
+
+        host.nanos += Duration.ofSeconds(4).toNanos();
+        tracker.sendPartialAckIfOverdue();
+        assertEquals(List.of(1), acks);
+        completeAllBarriers();
+        assertEquals(List.of(1, 2), acks);
+    }
+
+    @Test
+    void onlyTheNewestRequestsAreKept() {
+        for (int i = 0; i < 100; i++) {
+            receive(1);
+            tracker.whenSafe(acks::add);
+        }
+        completeAllBarriers();
+        assertEquals(IntStream.rangeClosed(37, 100).boxed().toList(), acks);
+    }
+
+    @Test
+    void aLocalResumptionAcknowledgesEverythingAndTheCountNeverDecreases() {
+        CompletableFuture<Void> commit = new CompletableFuture<>();
+        receive(1);
+        tracker.deferAckUntil(commit);
+        receive(1);
+        assertEquals(2, tracker.acknowledgeAllOnResume());
+        assertTrue(tracker.hasAcknowledgedEarly());
+
+        commit.complete(null);
+        completeAllBarriers();
+        assertFalse(tracker.hasAcknowledgedEarly());
+        assertEquals(2, tracker.delivered());
+        assertTrue(tracker.isSettled());
+    }
+
+    @Test
+    void countsWrapAroundAndSequenceNumbersSkipZero() {
+        for (int start : new int[] {Integer.MAX_VALUE, -1}) {
+            tracker.restore(0, start, 0);
+            assertEquals(start == -1 ? 1 : Integer.MIN_VALUE, tracker.sequenceNumber());
+            receive(2);
+            tracker.whenSafe(acks::add);
+            assertEquals(List.of(), acks);
+            completeAllBarriers();
+            assertEquals(List.of(start + 2), acks);
+            acks.clear();
+        }
+    }
+
+    @Test
+    void aMigratedSessionRecognizesResentRoomMessages() {
+        assertFalse(tracker.hasRecentlyMigrated());
+        tracker.restore(0, 5, 7);
+        assertTrue(tracker.hasRecentlyMigrated());
+        assertTrue(tracker.wasCommitted(7));
+        assertFalse(tracker.wasCommitted(8));
+        assertFalse(tracker.wasCommitted(0));
+
+        host.nanos += Duration.ofSeconds(30).toNanos();
+        assertFalse(tracker.hasRecentlyMigrated());
+        tracker.restartResendWindow();
+        assertTrue(tracker.hasRecentlyMigrated());
+    }
+}
