@@ -20,7 +20,7 @@ final class RawClient implements AutoCloseable {
     private final StringBuilder unread = new StringBuilder();
     private String jid = "";
 
-    private RawClient(Socket socket, String source, InetSocketAddress target) throws IOException {
+    RawClient(Socket socket, String source, InetSocketAddress target) throws IOException {
         this.socket = socket;
         try {
             // A small buffer leaves unread output in the node's memory instead of the kernel's.
