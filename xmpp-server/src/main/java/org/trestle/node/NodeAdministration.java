@@ -24,6 +24,7 @@ import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.CertificateUsageCommands;
 import org.trestle.node.pki.usage.LocalCertificateUses;
+import org.trestle.node.ports.PublicNames;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -84,6 +85,7 @@ final class NodeAdministration {
         SshPortState sshEndpoint = new SshPortState(options.ssh(), config.data());
         capabilities = new ArrayList<>(withCommands(sshAccess, sshEndpoint));
         commands = Capabilities.commands(capabilities);
+        new PublicNames(cluster).publish(config.node().publicName(), timers);
         WebService web = web();
         // These serve the commands of the other capabilities, so they start last.
         capabilities.add(new WebCapability(web));

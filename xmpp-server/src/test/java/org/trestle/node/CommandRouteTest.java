@@ -91,6 +91,11 @@ final class CommandRouteTest {
     }
 
     @Test
+    void refusesParametersThatWouldBeIgnored() throws Exception {
+        assertRefused(400, "query string", post("xmpp/domain?dry-run=true", "{\"domain-name\":\"example.org\"}"));
+    }
+
+    @Test
     void readOnlyCommandsMatchTheConsole() throws Exception {
         int asked = 0;
         for (ConsoleCommand<?> verb : node.commands().commands()) {

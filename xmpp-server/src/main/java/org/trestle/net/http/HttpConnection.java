@@ -18,7 +18,6 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
@@ -210,7 +209,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** Returns the route of a request that could only be partly decoded. */
     private HttpRoute routeOf(HttpObject part) {
         if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
-            return server.route(new QueryStringDecoder(head.uri()).rawPath());
+            return server.route(UrlEncoding.rawPath(head.uri()));
         }
         return incoming == null ? server.route("/") : incoming.route();
     }

@@ -1,12 +1,15 @@
 package org.trestle.net.http;
 
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.trestle.net.peer.AddressScope;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
@@ -15,6 +18,7 @@ import org.trestle.net.peer.ConnectionPeer;
  * @param method the method in upper case
  * @param path the decoded path, which has no "." or ".." segments
  * @param query the decoded query parameters by name
+ * @param target the path and query as the client sent them, in printable ASCII
  * @param peer the client, as reported by a trusted proxy if there is one
  * @param secure whether the client uses HTTPS, to this node or to a trusted proxy
  * @param host the requested host and port, as in a URL
@@ -26,6 +30,7 @@ public record HttpRequest(
         String method,
         String path,
         Map<String, List<String>> query,
+        String target,
         HttpHeaders headers,
         byte[] content,
         ConnectionPeer peer,
@@ -49,6 +54,7 @@ public record HttpRequest(
                 method,
                 path,
                 query,
+                path,
                 headers,
                 content,
                 ConnectionPeer.direct(client),
@@ -61,6 +67,24 @@ public record HttpRequest(
     /** Returns the client's address, for limits and logs. Access checks must use {@link #peer}. */
     public InetSocketAddress client() {
         return peer.client();
+    }
+
+    /**
+     * Whether {@link #host} may be copied into links. It may not if a proxy has replaced it with the internal address of this node,
+     * and the client is outside.
+     */
+    public boolean hasUsableHost() {
+        return peer.path() != ConnectionPeer.Path.PROXY || AddressScope.isUsable(host, peer);
+    }
+
+    /** Returns a redirect to the same path and query at this host and optional port, or a refusal if the host is not usable. */
+    public HttpAnswer redirectToHttps(String authority) {
+        return hasUsableHost()
+                ? HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
+                        .with(HttpHeaderNames.LOCATION, "https://" + authority + target)
+                : HttpAnswer.refusal(
+                        HttpResponseStatus.FORBIDDEN,
+                        "HTTPS is required; a redirect is not possible, because the proxy does not forward the Host header");
     }
 
     /** Returns the first value of a query parameter, or null if there is none. */

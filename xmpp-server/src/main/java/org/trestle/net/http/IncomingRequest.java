@@ -7,7 +7,6 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.io.ByteArrayOutputStream;
@@ -47,7 +46,7 @@ final class IncomingRequest {
         this.route = route;
         this.validated = validated;
         this.refusal = refusal;
-        long bytes = 2L * head.uri().length();
+        long bytes = 2L * head.uri().length() + validated.target().length();
         for (Iterator<Map.Entry<CharSequence, CharSequence>> all =
                         head.headers().iteratorCharSequence();
                 all.hasNext(); ) {
@@ -72,11 +71,10 @@ final class IncomingRequest {
             bad = "a request must have exactly one valid Host header";
         }
         try {
-            QueryStringDecoder target = new QueryStringDecoder(head.uri());
-            path = target.path();
-            query = target.parameters();
+            path = UrlEncoding.path(head.uri());
+            query = UrlEncoding.query(head.uri());
         } catch (IllegalArgumentException unreadable) {
-            bad = "the URL is malformed: a percent sign is not followed by two hexadecimal digits";
+            bad = "the URL is malformed: " + unreadable.getMessage();
         }
         if (!path.startsWith("/")
                 || DOT_SEGMENT.matcher(path).find()
@@ -84,19 +82,11 @@ final class IncomingRequest {
             bad = "the URL does not have a normalized absolute path";
         }
         RequestOrigin from = visitor.origin(host == null ? "" : host, head.headers());
-        HttpRoute route = routes.apply(path);
-        HttpAnswer wrong = bad == null ? null : route.refusal(HttpResponseStatus.BAD_REQUEST, bad);
-        if (wrong == null && !from.mayServe() && !route.isPlain()) {
-            wrong = HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")
-                    .with(HttpHeaderNames.LOCATION, "https://" + from.host() + asAscii(head.uri()));
-        }
-        if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
-            wrong = tooLarge(route);
-        }
         HttpRequest validated = new HttpRequest(
                 head.method().name(),
                 path,
                 query,
+                UrlEncoding.printable(head.uri()),
                 head.headers(),
                 new byte[0],
                 from.peer(),
@@ -104,6 +94,14 @@ final class IncomingRequest {
                 from.host(),
                 new CompletableFuture<>(),
                 () -> {});
+        HttpRoute route = routes.apply(path);
+        HttpAnswer wrong = bad == null ? null : route.refusal(HttpResponseStatus.BAD_REQUEST, bad);
+        if (wrong == null && !from.mayServe() && !route.isPlain()) {
+            wrong = validated.redirectToHttps(from.host());
+        }
+        if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
+            wrong = tooLarge(route);
+        }
         return new IncomingRequest(head, route, validated, wrong);
     }
 
@@ -113,11 +111,6 @@ final class IncomingRequest {
             return "localhost";
         }
         return hosts.size() == 1 && RequestOrigin.isHost(hosts.get(0)) ? hosts.get(0) : null;
-    }
-
-    /** Returns the request target if it is safe to copy into a header, and "/" otherwise. */
-    private static String asAscii(String target) {
-        return target.startsWith("/") && target.chars().allMatch(c -> c > ' ' && c < 0x7f) ? target : "/";
     }
 
     /** Returns the error response for a request to {@code route} that could not be decoded. */
@@ -223,6 +216,7 @@ final class IncomingRequest {
                 validated.method(),
                 validated.path(),
                 validated.query(),
+                validated.target(),
                 validated.headers(),
                 body,
                 validated.peer(),

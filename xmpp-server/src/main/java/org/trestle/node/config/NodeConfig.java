@@ -1,6 +1,8 @@
 package org.trestle.node.config;
 
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.IDN;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -9,6 +11,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
@@ -35,8 +38,15 @@ public record NodeConfig(
      *
      * @param client the address for clients
      * @param cluster the address for other nodes
+     * @param publicName the name at which clients on every network reach the node, or null
+     * @param webPort the port at which browsers reach HTTPS
      */
-    public record Identity(String name, NodeAddress client, NodeAddress cluster) {}
+    public record Identity(
+            String name,
+            NodeAddress client,
+            NodeAddress cluster,
+            @Nullable String publicName,
+            int webPort) {}
 
     /**
      * The address and ports on which the node listens.
@@ -111,9 +121,28 @@ public record NodeConfig(
             return new Identity(
                     name,
                     new NodeAddress(address, options.portOr("trestle.node.client-port", listen.client())),
-                    new NodeAddress(address, options.portOr("trestle.node.cluster-port", listen.cluster())));
+                    new NodeAddress(address, options.portOr("trestle.node.cluster-port", listen.cluster())),
+                    publicName(options),
+                    options.portOr("trestle.node.web-port", listen.shared() == 0 ? listen.web() : listen.shared()));
         } catch (IllegalArgumentException notAHost) {
             throw options.invalid("trestle.node.address", "an address or host name without a port");
+        }
+    }
+
+    private static @Nullable String publicName(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.node.public-name");
+        if (text == null || text.isEmpty()) {
+            return null;
+        }
+        if (NetUtil.isValidIpV6Address(text)) {
+            return text.replaceAll("[\\[\\]]", "");
+        }
+        try {
+            return IDN.toASCII(text, IDN.USE_STD3_ASCII_RULES).toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException notAHost) {
+            throw options.invalid(
+                    "trestle.node.public-name",
+                    "a host name or address without a scheme or port, such as xmpp1.example.com");
         }
     }
 

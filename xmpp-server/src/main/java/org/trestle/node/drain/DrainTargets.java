@@ -7,7 +7,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.cluster.api.NodeAddress;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.node.ports.PublicNames;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ClusterQuery.Replies;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -24,9 +25,8 @@ final class DrainTargets implements RedirectTargets {
     private final int componentPort;
     private final int sharedPort;
     private final ClusterQuery clusterQuery;
-    private volatile List<String> clients = List.of();
-    private volatile List<String> shared = List.of();
-    private volatile List<String> components = List.of();
+    private final PublicNames publicNames;
+    private volatile RedirectNodes nodes = new RedirectNodes(List.of(), 0);
 
     /**
      * Creates the tracker, and answers the same RPC from other nodes.
@@ -43,6 +43,7 @@ final class DrainTargets implements RedirectTargets {
             BooleanSupplier acceptsClients) {
         this.cluster = cluster;
         this.draining = draining;
+        this.publicNames = new PublicNames(cluster);
         this.componentPort = componentPort;
         this.sharedPort = sharedPort;
         this.clusterQuery = new ClusterQuery(cluster);
@@ -59,27 +60,19 @@ final class DrainTargets implements RedirectTargets {
     }
 
     private void update(Replies answers) {
-        List<String> forClients = new ArrayList<>();
-        List<String> forComponents = new ArrayList<>();
-        List<String> forShared = new ArrayList<>();
+        List<RedirectNodes.Target> accepting = new ArrayList<>();
         List<Peer> peers = cluster.status().peers();
         for (Peer peer : peers) {
             List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
             Integer port = isEligible(peer) ? port(update) : null;
             if (port != null) {
-                forClients.add(peer.client().toString());
-                forComponents.add(new NodeAddress(peer.client().host(), port).toString());
                 int open = update == null || update.get(0).size() < 2
                         ? 0
                         : Integer.parseInt(update.get(0).get(1));
-                if (open != 0) {
-                    forShared.add(new NodeAddress(peer.client().host(), open).toString());
-                }
+                accepting.add(new RedirectNodes.Target(peer.client(), publicNames.of(peer.id()), port, open));
             }
         }
-        clients = List.copyOf(forClients);
-        shared = List.copyOf(forShared.isEmpty() ? forClients : forShared);
-        components = List.copyOf(forComponents);
+        nodes = new RedirectNodes(List.copyOf(accepting), sharedPort);
     }
 
     private boolean isEligible(Peer peer) {
@@ -93,14 +86,18 @@ final class DrainTargets implements RedirectTargets {
         return update.isEmpty() ? null : Integer.valueOf(update.get(0).get(0));
     }
 
-    /** Prefers shared ports for a client of the shared port, because its firewall may allow no other port. */
     @Override
-    public List<String> forClients(int port) {
-        return port != 0 && port == sharedPort ? shared : clients;
+    public boolean hasNodes() {
+        return nodes.hasNodes();
     }
 
     @Override
-    public List<String> forComponents() {
-        return components;
+    public List<String> forClient(ConnectionPeer client) {
+        return nodes.forClient(client);
+    }
+
+    @Override
+    public List<String> forComponent(ConnectionPeer component) {
+        return nodes.forComponent(component);
     }
 }

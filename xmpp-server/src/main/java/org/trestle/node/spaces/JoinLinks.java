@@ -17,9 +17,9 @@ public record JoinLinks(GuestPolicyStore policy, Supplier<@Nullable String> defa
 
     /** Returns the origin of this node's own join page, or null if the node does not serve HTTPS. */
     public static @Nullable String originOf(NodeConfig config) {
-        NodeConfig.Listen listen = config.listen();
-        int port = listen.shared() != 0 ? listen.shared() : listen.web();
-        return port == 0 ? null : origin(config.node().client().host(), port);
+        NodeConfig.Identity node = config.node();
+        String host = node.publicName() == null ? node.client().host() : node.publicName();
+        return node.webPort() == 0 ? null : origin(host, node.webPort());
     }
 
     public static String origin(String host, int port) {

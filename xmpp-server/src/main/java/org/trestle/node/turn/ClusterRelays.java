@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,6 +31,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.node.ports.PublicNames;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.SharedKey;
@@ -313,11 +315,13 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return known;
     }
 
-    /** Returns the names, or otherwise the addresses, at which clients reach the other nodes that are up. */
+    /** Returns the hosts at which clients reach the other nodes that are up: a node's public name, or else the host of its relay. */
     public List<String> otherNodes() {
+        PublicNames names = new PublicNames(cluster);
         return known.stream()
                 .filter(each -> each.alive() && !each.relay().node().equals(cluster.self()))
-                .map(each -> each.relay().hostForTls())
+                .map(each -> Objects.requireNonNullElse(
+                        names.of(each.relay().node()), each.relay().hostForTls()))
                 .toList();
     }
 

@@ -25,6 +25,12 @@ final class HostMetaRoute implements HttpRoute {
 
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (!request.hasUsableHost()) {
+            return HttpRoute.now(
+                    HttpAnswer.refusal(
+                            HttpResponseStatus.NOT_FOUND,
+                            "the public address of this server is unknown, because the proxy does not forward the Host header"));
+        }
         HostMeta document = new HostMeta(List.of(
                 new Link(Relation.WEBSOCKET, URI.create("wss://" + request.host() + WebStreams.WEB_SOCKET)),
                 new Link(Relation.BOSH, URI.create("https://" + request.host() + WebStreams.BOSH))));

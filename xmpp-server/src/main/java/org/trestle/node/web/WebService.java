@@ -105,11 +105,8 @@ public final class WebService {
         this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(new HttpServer.Settings(
                 routes(parts, commandExecutor), tls(parts), web.httpProxies(), HttpLimits.DEFAULT));
-        NodeConfig.Listen listen = config.listen();
         this.plain = new HttpServer(new HttpServer.Settings(
-                List.of(
-                        parts.challenges(),
-                        new HttpsRedirectRoute(listen.shared() == 0 ? listen.web() : listen.shared())),
+                List.of(parts.challenges(), new HttpsRedirectRoute(config.node().webPort())),
                 server::tls,
                 web.httpProxies(),
                 HttpLimits.DEFAULT));

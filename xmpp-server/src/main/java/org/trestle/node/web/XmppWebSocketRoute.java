@@ -37,7 +37,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
     }
 
     static WebClient client(HttpRequest request) {
-        return new WebClient(request.peer(), request.secure(), request.host(), WebQuery.of(request::parameter));
+        return new WebClient(
+                request.peer(), request.secure(), request.host(), WebQuery.of(request::parameter), request.target());
     }
 
     @Override

@@ -112,6 +112,8 @@ public final class ComponentDrainer {
         CompletionStage<Void> known = cluster.directory()
                 .detach(domain, connection.id())
                 .thenCompose(done -> cluster.tables().awaitAppliedEverywhere());
-        known.whenComplete((done, failed) -> timers.after(IN_FLIGHT_GRACE, () -> connection.leave(referrals.next(0))));
+        known.whenComplete((done, failed) -> timers.after(
+                IN_FLIGHT_GRACE,
+                () -> connection.leave(referrals.next(connection.stream().connectionPeer()))));
     }
 }

@@ -1,19 +1,20 @@
 package org.trestle.xmpp.server;
 
 import java.util.List;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * The addresses, as host and port, of the nodes to which a draining node redirects its peers. They can change over
- * time. Thread-safe.
+ * The addresses, as host and port, of the nodes to which a draining node redirects its peers. They can change over time.
+ * Thread-safe.
  */
 public interface RedirectTargets {
 
-    /**
-     * Returns the addresses for clients that connected to this local port. The list is empty while no other node
-     * accepts clients.
-     */
-    List<String> forClients(int port);
+    /** Whether another node accepts connections, even if it has no address to which peers may be redirected. */
+    boolean hasNodes();
 
-    /** Returns the addresses for components. */
-    List<String> forComponents();
+    /** Returns the addresses to which this client may be redirected. */
+    List<String> forClient(ConnectionPeer client);
+
+    /** Returns the addresses to which this component may be redirected. */
+    List<String> forComponent(ConnectionPeer component);
 }

@@ -3,7 +3,6 @@ package org.trestle.xmpp.server;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -109,11 +108,11 @@ final class StreamDrainer {
     /** Drains clients and components to other nodes; null cancels that. */
     void drainNode(@Nullable RedirectTargets targets) {
         synchronized (lock) {
-            otherNodes = targets == null ? null : new StreamRedirector(targets::forClients);
+            otherNodes = targets == null ? null : new StreamRedirector(targets::hasNodes, targets::forClient);
             componentDrainer = targets == null
                     ? null
                     : new ComponentDrainer(
-                            cluster, endpoints, timers, new StreamRedirector(port -> targets.forComponents()));
+                            cluster, endpoints, timers, new StreamRedirector(targets::hasNodes, targets::forComponent));
             restart();
         }
     }
@@ -200,7 +199,7 @@ final class StreamDrainer {
         int quota = shutdown == null ? sessionsPerStep : Integer.MAX_VALUE;
         reached.keySet().removeIf(id -> endpoints.get(id) == null);
         String target = host;
-        StreamRedirector referrals = target == null ? otherNodes : new StreamRedirector(port -> List.of(target));
+        StreamRedirector referrals = target == null ? otherNodes : StreamRedirector.to(target);
         for (Endpoint endpoint : endpoints.all()) {
             if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isRestoring()) {
                 continue;
@@ -221,7 +220,8 @@ final class StreamDrainer {
             if (keep) {
                 handOver(session, Duration.ofNanos(now - since));
             } else if (referrals != null) {
-                session.leave(() -> referrals.next(session.stream().port()), now - since > ACK_TIMEOUT.toNanos());
+                session.leave(
+                        () -> referrals.next(session.stream().connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
             }
         }
     }

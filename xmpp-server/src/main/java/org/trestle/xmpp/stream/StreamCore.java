@@ -317,11 +317,6 @@ public final class StreamCore implements XmppStream {
     }
 
     @Override
-    public int port() {
-        return transport.port();
-    }
-
-    @Override
     public boolean secured() {
         return transport.security().isSecured();
     }

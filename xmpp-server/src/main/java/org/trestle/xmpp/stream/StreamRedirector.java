@@ -2,27 +2,43 @@ package org.trestle.xmpp.stream;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.trestle.net.peer.AddressScope;
+import org.trestle.net.peer.ConnectionPeer;
 
-/** Redirects the streams of a draining node to other hosts in turn (RFC 6120 4.9.3.19). Thread-safe. */
+/**
+ * Redirects the streams of a draining node to other hosts in turn (RFC 6120 4.9.3.19). A peer that can reach none of them gets
+ * {@code system-shutdown} instead, and reconnects as it is configured. Thread-safe.
+ */
 public final class StreamRedirector {
-    public static final String REASON = "this node is being drained";
+    private static final String REASON = "this node is being drained";
 
-    private final IntFunction<List<String>> hosts;
+    private final BooleanSupplier available;
+    private final Function<ConnectionPeer, List<String>> hosts;
     private final AtomicInteger turn = new AtomicInteger();
 
-    /** @param hosts the destinations for a local port (0: the usual one), each with its port; empty while there are none */
-    public StreamRedirector(IntFunction<List<String>> hosts) {
+    /**
+     * @param available whether another host accepts streams at the moment
+     * @param hosts the destinations that a peer can reach, each with its port
+     */
+    public StreamRedirector(BooleanSupplier available, Function<ConnectionPeer, List<String>> hosts) {
+        this.available = available;
         this.hosts = hosts;
     }
 
-    public boolean hasTargets() {
-        return !hosts.apply(0).isEmpty();
+    /** Redirects to a host that the operator has named, unless it is an internal host and the peer is outside. */
+    public static StreamRedirector to(String host) {
+        return new StreamRedirector(() -> true, peer -> AddressScope.isUsable(host, peer) ? List.of(host) : List.of());
     }
 
-    /** Returns the error with which to close a stream on this local port. */
-    public StreamError next(int port) {
-        List<String> now = hosts.apply(port);
+    public boolean hasTargets() {
+        return available.getAsBoolean();
+    }
+
+    /** Returns the error with which to close this peer's stream. The client of an edge can reach nothing but edges. */
+    public StreamError next(ConnectionPeer peer) {
+        List<String> now = peer.path() == ConnectionPeer.Path.EDGE ? List.of() : hosts.apply(peer);
         return now.isEmpty()
                 ? StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, REASON)
                 : StreamError.seeOtherHost(now.get(Math.floorMod(turn.getAndIncrement(), now.size())), REASON);

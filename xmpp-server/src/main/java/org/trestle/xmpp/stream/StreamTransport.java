@@ -22,11 +22,6 @@ public interface StreamTransport {
     /** Returns the peer, as reported by a trusted proxy if there is one. */
     ConnectionPeer peer();
 
-    /** See {@link XmppStream#port}. */
-    default int port() {
-        return 0;
-    }
-
     /** Returns the TLS state of the connection. */
     TransportSecurity security();
 

@@ -28,11 +28,6 @@ public interface XmppStream {
         return ConnectionPeer.direct(peer());
     }
 
-    /** Returns the local port, or 0 for web clients, which keep their port when they are redirected. */
-    default int port() {
-        return 0;
-    }
-
     /** Returns the query parameters of a web client's URL. */
     default WebQuery query() {
         return WebQuery.NONE;

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.policy.DrainingNodes;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -23,12 +24,17 @@ final class StreamDrainerTest {
     private static final Duration STEP = Duration.ofMillis(250);
     static final RedirectTargets OTHERS = new RedirectTargets() {
         @Override
-        public List<String> forClients(int port) {
+        public boolean hasNodes() {
+            return true;
+        }
+
+        @Override
+        public List<String> forClient(ConnectionPeer client) {
             return List.of("node2:5222", "node3:5222");
         }
 
         @Override
-        public List<String> forComponents() {
+        public List<String> forComponent(ConnectionPeer component) {
             return List.of("node2:5223", "node3:5223");
         }
     };

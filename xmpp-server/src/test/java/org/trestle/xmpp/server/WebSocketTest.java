@@ -96,7 +96,7 @@ final class WebSocketTest extends WebServers {
         try (WebWire alice = WebWire.client(port(0), "alice", "a")) {
             servers.get(0).drainClients("node2.example.com:5222");
             alice.until("<close xmlns='urn:ietf:params:xml:ns:xmpp-framing'" + " see-other-uri='ws://node2.example.com:"
-                    + port(0) + "/xmpp-websocket'/>");
+                    + port(0) + "/xmpp-websocket\\?room=balcony'/>");
             servers.get(0).drainClients(null);
         }
         try (WebWire alice = WebWire.client(port(0), "alice", "a")) {

@@ -108,6 +108,13 @@ public final class CommandRoute implements JsonRoute {
             String allowed = !isReadOnly(verb) ? "POST" : takesBody(verb) ? "GET, POST" : "GET";
             return HttpRoute.now(JsonResponses.wrongMethod(request.method(), allowed));
         }
+        if (get ? request.content().length > 0 : !request.query().isEmpty()) {
+            return HttpRoute.now(JsonResponses.error(
+                    HttpResponseStatus.BAD_REQUEST,
+                    get
+                            ? "a GET request takes its parameters in the URL and must not have a body"
+                            : "a POST request takes its parameters in the body and must not have a query string"));
+        }
         if (!isReadOnly(verb)) {
             log.info("client={} user={} runs \"{}\"", request.client().getHostString(), caller.name(), verb.words());
         }

@@ -6,17 +6,20 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.UrlEncoding;
 
 /** Parses a request body that is either a form or a JSON object of strings, numbers, booleans and arrays of them. */
 public final class RequestBodyParser {
@@ -24,7 +27,13 @@ public final class RequestBodyParser {
     public static final String FORM = "application/x-www-form-urlencoded";
 
     private static final String JSON = "application/json";
-    private static final int MAX_FIELDS = 1000;
+
+    /** Editors and shells add a byte order mark and a final line break to a file. An encoded form contains neither. */
+    private static final Pattern FILE_PADDING = Pattern.compile("\\A\\xef\\xbb\\xbf|\\r?\\n\\z");
+
+    /** A secret that is followed by an empty field probably ends with an ampersand that the sender did not encode. */
+    private static final Pattern CUT_SECRET = Pattern.compile("(?i)(password|secret|key)=[^&]*+&(&|\\z)");
+
     private static final JsonFactory FACTORY = new JsonFactory();
 
     private RequestBodyParser() {}
@@ -45,13 +54,29 @@ public final class RequestBodyParser {
             throw new IllegalArgumentException(
                     "the Content-Type header must be " + JSON + " or " + FORM + " for a request with a body");
         }
-        String text = utf8(request.content());
-        return type.equals(FORM) ? form(text) : json(text);
+        return type.equals(FORM) ? form(request) : json(utf8(request.content()).replaceFirst("\\A\\x{feff}", ""));
     }
 
     /** Parses the body as a form regardless of its Content-Type, which {@code /api/v1} clients need not send. */
     public static Map<String, List<String>> form(HttpRequest request) {
-        return form(utf8(request.content()));
+        String text = FILE_PADDING
+                .matcher(new String(request.content(), StandardCharsets.ISO_8859_1))
+                .replaceAll("");
+        if (text.stripLeading().startsWith("{")) {
+            throw new IllegalArgumentException(
+                    "invalid form: the body looks like JSON, which requires the header Content-Type: " + JSON);
+        }
+        if (CUT_SECRET.matcher(text).find()) {
+            throw new IllegalArgumentException(
+                    "invalid form: a password or secret ends with an ampersand; write it as %26 if it is part of the value, and remove it otherwise");
+        }
+        String header = request.header(HttpHeaderNames.CONTENT_TYPE);
+        boolean latin1 = header != null && header.toLowerCase(Locale.ROOT).contains("iso-8859-1");
+        try {
+            return UrlEncoding.fields(text, latin1);
+        } catch (IllegalArgumentException broken) {
+            throw new IllegalArgumentException("invalid form: " + broken.getMessage(), broken);
+        }
     }
 
     private static String utf8(byte[] content) {
@@ -65,23 +90,18 @@ public final class RequestBodyParser {
         }
     }
 
-    private static Map<String, List<String>> form(String text) {
-        try {
-            return new QueryStringDecoder(text, StandardCharsets.UTF_8, false, MAX_FIELDS).parameters();
-        } catch (IllegalArgumentException broken) {
-            throw new IllegalArgumentException(
-                    "invalid form: a percent sign must be followed by two hexadecimal digits", broken);
-        }
-    }
-
     private static Map<String, List<String>> json(String text) {
         Map<String, List<String>> fields = new LinkedHashMap<>();
+        Set<String> names = new HashSet<>();
         try (JsonParser json = FACTORY.createParser(text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw new IllegalArgumentException("the body must be a JSON object, such as {\"name\": \"value\"}");
             }
             while (json.nextToken() != JsonToken.END_OBJECT) {
                 String name = json.currentName();
+                if (!names.add(name)) {
+                    throw new IllegalArgumentException("\"" + name + "\" appears more than once in the JSON object");
+                }
                 List<String> values = values(json, name);
                 if (!values.isEmpty()) {
                     fields.put(name, values);
@@ -113,6 +133,9 @@ public final class RequestBodyParser {
         if (!json.currentToken().isScalarValue() || json.currentToken() == JsonToken.VALUE_NULL) {
             throw new IllegalArgumentException(
                     "\"" + name + "\" must be a string, a number, true or false, or a list of these");
+        }
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(json.getText())) {
+            throw new IllegalArgumentException("\"" + name + "\" contains half of a Unicode surrogate pair");
         }
         return json.getText();
     }

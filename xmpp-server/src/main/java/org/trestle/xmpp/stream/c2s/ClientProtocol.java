@@ -114,7 +114,7 @@ final class ClientProtocol implements Protocol {
             return StreamError.of(Condition.HOST_UNKNOWN, "the authenticated account belongs to another domain");
         }
         String redirectHost = host.redirectHost();
-        return redirectHost == null ? null : StreamError.seeOtherHost(redirectHost, StreamRedirector.REASON);
+        return redirectHost == null ? null : StreamRedirector.to(redirectHost).next(stream.connectionPeer());
     }
 
     @Override

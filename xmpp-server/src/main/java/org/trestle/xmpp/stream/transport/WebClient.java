@@ -17,12 +17,13 @@ import org.trestle.xmpp.stream.WebQuery;
  * @param isSecured whether the client uses HTTPS
  * @param host the requested host and optional port, as in a URL
  * @param query the query parameters of the URL
+ * @param target the requested path and query, for redirects; it may contain secrets
  */
-public record WebClient(ConnectionPeer peer, boolean isSecured, String host, WebQuery query)
+public record WebClient(ConnectionPeer peer, boolean isSecured, String host, WebQuery query, String target)
         implements TransportSecurity {
 
     public WebClient(InetSocketAddress address, boolean isSecured, String host) {
-        this(ConnectionPeer.direct(address), isSecured, host, WebQuery.NONE);
+        this(ConnectionPeer.direct(address), isSecured, host, WebQuery.NONE, "");
     }
 
     @Override
@@ -51,10 +52,17 @@ public record WebClient(ConnectionPeer peer, boolean isSecured, String host, Web
         throw new IllegalStateException("STARTTLS is not possible over HTTP");
     }
 
-    /** Returns the URL of the same service on another host. A port in {@code other} is an XMPP port and is ignored. */
+    /** Returns the URL of the same service on another host, with the same port and query. A port in {@code other} is an XMPP port and is ignored. */
     public String redirectUrl(String scheme, String other, String path) {
+        int query = target.indexOf('?');
         return scheme + (isSecured ? "s" : "") + "://" + other.substring(0, end(other)) + host.substring(end(host))
-                + path;
+                + path + (query < 0 ? "" : target.substring(query));
+    }
+
+    /** Omits the target, which may contain a token. */
+    @Override
+    public String toString() {
+        return peer + " " + query;
     }
 
     /** Returns the index of the colon before the port, or the length if there is no port. */

@@ -8,7 +8,6 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -192,11 +191,6 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public ConnectionPeer peer() {
         return peer;
-    }
-
-    @Override
-    public int port() {
-        return context().channel().localAddress() instanceof InetSocketAddress own ? own.getPort() : 0;
     }
 
     @Override

@@ -1,0 +1,67 @@
+package org.trestle.node.drain;
+
+import java.util.List;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.net.peer.AddressScope;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.xmpp.server.RedirectTargets;
+
+/**
+ * Selects the addresses of other nodes that a peer may be redirected to. A client is sent only to public names, because behind NAT
+ * or in Kubernetes its source address does not show whether it can reach a node's own address.
+ *
+ * @param nodes the other nodes that accept connections
+ * @param sharedPort this node's shared port; 0 if it has none
+ */
+record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTargets {
+
+    /**
+     * @param client the node's own address, with its advertised client port
+     * @param sharedPort 0 if the node has none
+     */
+    record Target(NodeAddress client, @Nullable String publicName, int componentPort, int sharedPort) {}
+
+    @Override
+    public boolean hasNodes() {
+        return !nodes.isEmpty();
+    }
+
+    /** Prefers shared ports for a client of the shared port, because its firewall may allow no other port. */
+    @Override
+    public List<String> forClient(ConnectionPeer client) {
+        boolean shared = sharedPort != 0 && client.server().getPort() == sharedPort;
+        List<String> preferred = shared ? publicAddresses(client, Target::sharedPort) : List.of();
+        return preferred.isEmpty()
+                ? publicAddresses(client, node -> node.client().port())
+                : preferred;
+    }
+
+    /** A component that has connected directly from an internal network is sent to the nodes' own addresses. */
+    @Override
+    public List<String> forComponent(ConnectionPeer component) {
+        boolean inside = component.path() == ConnectionPeer.Path.DIRECT && AddressScope.isInside(component);
+        List<String> own = nodes.stream()
+                .filter(node -> inside
+                        && !AddressScope.isKubernetesService(node.client().host()))
+                .map(node -> new NodeAddress(node.client().host(), node.componentPort()).toString())
+                .toList();
+        return own.isEmpty() ? publicAddresses(component, Target::componentPort) : own;
+    }
+
+    /** The client of a load balancer keeps the port that it used there, which the PROXY header reports. */
+    private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port) {
+        boolean balanced =
+                peer.path() != ConnectionPeer.Path.DIRECT && peer.server().getPort() != 0;
+        return nodes.stream()
+                .<String>mapMulti((node, addresses) -> {
+                    String name = node.publicName();
+                    int target = balanced ? peer.server().getPort() : port.applyAsInt(node);
+                    if (name != null && target != 0 && AddressScope.isUsable(name, peer)) {
+                        addresses.accept(new NodeAddress(name, target).toString());
+                    }
+                })
+                .toList();
+    }
+}
