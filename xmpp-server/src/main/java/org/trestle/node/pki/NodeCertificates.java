@@ -93,7 +93,6 @@ public final class NodeCertificates {
     }
 
     /** Returns the identities of the domains that have their own certificate. Thread-safe. */
-    /** Returns the identities of the domains that have their own, by domain. Thread-safe. */
     public Map<String, ServerIdentity> domainIdentities() {
         return domains;
     }
