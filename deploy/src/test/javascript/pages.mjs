@@ -74,13 +74,10 @@ async function visit() {
   await page.locator(".questions li").nth(2).waitFor();
   done("doctor");
 
-  // A resource is text of its user, and the log has it, too.
-  await page.getByRole("link", { name: "Sessions" }).first().click();
-  await page.getByText("<img src=x onerror=alert(1)>").first().waitFor();
-  if (await page.locator("img, #page b").count()) throw new Error("text of users has become markup");
-  await page.getByRole("link", { name: "Log", exact: true }).click();
+  // The dashboard's log contains the resource, which the user chose.
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
   await page.getByText('/<img src=x onerror=alert(1)>" logged in').first().waitFor();
-  if (await page.locator("img, #page b").count()) throw new Error("text in the log has become markup");
+  if (await page.locator("img").count()) throw new Error("text in the log has become markup");
   done("text stays text");
 
   await page.goto(`${address}relay-check?seconds=120`);

@@ -67,7 +67,6 @@
  * @property {Term[]} terms newest first
  * @property {Alarm[]} alarms
  * @property {Refusal[]} refusals
- * @property {Rates | null} rates
  * @property {LogLine[]} log
  * @property {string} domain
  * @property {number} silentSince when the node stopped responding, or 0

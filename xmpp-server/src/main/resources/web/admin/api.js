@@ -13,9 +13,32 @@ export class ApiError extends Error {
 }
 
 const TIMEOUT_MILLIS = 15_000;
+/** This is longer than the node waits for a commit, so that the node's own error message arrives first. */
+const CHANGE_TIMEOUT_MILLIS = 70_000;
+/** A larger text file is sent as text, because base64 would use up a quarter of the node's limit for a request. */
+const MAX_BASE64_BYTES = 1 << 20;
 const LOGIN = '/api/login';
 /** Marks requests from these pages. The header prevents CSRF and suppresses the browser's password dialog. */
 const CSRF_HEADER = {'x-trestle': '1'};
+/** @type {WeakMap<object, string[]>} */
+const notes = new WeakMap();
+
+/**
+ * Returns the warnings that a command printed in addition to its result.
+ * @param {any} result
+ */
+export const notesOf = (result) => notes.get(result) ?? [];
+
+/**
+ * Attaches the warnings of a result to a value that was derived from it.
+ * @template {object} T
+ * @param {any} result
+ * @param {T} derived
+ */
+export function withNotesOf(result, derived) {
+  notes.set(derived, notesOf(result));
+  return derived;
+}
 
 /**
  * @param {string} path
@@ -23,29 +46,30 @@ const CSRF_HEADER = {'x-trestle': '1'};
  * @returns {Promise<any>}
  */
 async function request(path, how = {}) {
-  let answer;
+  let response;
   try {
-    answer = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT_MILLIS), headers: CSRF_HEADER, ...how});
-  } catch (silent) {
-    throw new ApiError(String(silent), 0);
+    response = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT_MILLIS), headers: CSRF_HEADER, ...how});
+  } catch (failure) {
+    throw new ApiError(String(failure), 0);
   }
-  const told = await answer.json().catch((broken) => {
-    if (answer.ok) throw new ApiError(String(broken), 0); // The response was truncated.
+  const result = await response.json().catch((broken) => {
+    if (response.ok) throw new ApiError(String(broken), 0); // The response was truncated.
     return {};
   });
-  if (answer.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: told.error}));
-  if (told.success === false && told.error) throw new ApiError(told.error, answer.status);
+  if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: result.error}));
+  if (result.success === false && result.error) throw new ApiError(result.error, response.status);
   // A check that finds a problem returns an error status with a normal result.
-  if (!answer.ok && Object.keys(told).length === 0) throw new ApiError(answer.statusText, answer.status);
-  return told;
+  if (!response.ok && Object.keys(result).length === 0) throw new ApiError(response.statusText || `HTTP ${response.status}`, response.status);
+  notes.set(result, response.headers.get('x-trestle-note')?.split(',').map((note) => decodeURIComponent(note.trim())) ?? []);
+  return result;
 }
 
 /**
  * @param {string} path
  * @param {Record<string, unknown>} fields
  */
-const post = (path, fields) =>
-  request(path, {method: 'POST', headers: {...CSRF_HEADER, 'content-type': 'application/json'}, body: JSON.stringify(fields)});
+const post = (path, fields, timeoutMillis = TIMEOUT_MILLIS) =>
+  request(path, {method: 'POST', headers: {...CSRF_HEADER, 'content-type': 'application/json'}, body: JSON.stringify(fields), signal: AbortSignal.timeout(timeoutMillis)});
 
 /** @param {string} words a command, such as `xmpp cluster status` */
 const commandPath = (words) => `/api/v2/${words.split(' ').map(encodeURIComponent).join('/')}`;
@@ -58,6 +82,7 @@ const commandPath = (words) => `/api/v2/${words.split(' ').map(encodeURIComponen
 export function query(words, fields = {}) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) {
+    if (value === undefined) continue;
     for (const each of Array.isArray(value) ? value : [value]) query.append(name, String(each));
   }
   return request(commandPath(words) + (query.size ? `?${query}` : ''));
@@ -68,7 +93,25 @@ export function query(words, fields = {}) {
  * @param {string} words
  * @param {Record<string, unknown>} [fields]
  */
-export const execute = (words, fields = {}) => post(commandPath(words), fields);
+export const execute = (words, fields = {}, timeoutMillis = CHANGE_TIMEOUT_MILLIS) => post(commandPath(words), fields, timeoutMillis);
+
+/**
+ * Returns the value of a field that uploads a file. The node receives the same bytes in either form.
+ * @param {File} file
+ * @returns {Promise<string>}
+ */
+export async function fileContent(file) {
+  if (file.size > MAX_BASE64_BYTES) {
+    const text = new TextDecoder('utf-8', {ignoreBOM: true}).decode(await file.arrayBuffer());
+    if (text.includes('\n') && !text.includes('\uFFFD') && !text.includes('\0')) return text;
+  }
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(`data:;name=${file.name.replace(/[;,/\\\s]/g, '_')};base64,${String(reader.result).split(',')[1] ?? ''}`);
+    reader.onerror = () => reject(reader.error);
+    reader.readAsDataURL(file);
+  });
+}
 
 /** Whether the logged-in user has read-only access. */
 export let readOnly = false;

@@ -2,7 +2,7 @@
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {showLogin} from './login.js';
 import {brand} from '../shared/components.js';
-import {t, loadTexts} from '../shared/i18n.js';
+import {hasText, t, loadTexts} from '../shared/i18n.js';
 import {logOut, currentUser} from './api.js';
 
 const top = byId('top');
@@ -10,8 +10,21 @@ const page = byId('page');
 /** Aborts the current view. */
 let view = new AbortController();
 
-const PAGES = [['#/', 'nav.cluster'], ['#/doctor', 'nav.doctor'], ['#/do/xmpp/sessions', 'nav.sessions'], ['#/do/xmpp/user/list', 'nav.users'], ['#/do/xmpp/callbridge/list', 'nav.bridges'],
-  ['#/do/turn/relays', 'nav.relays'], ['#/do/pki/list', 'nav.certificates'], ['#/do/xmpp/log', 'nav.log'], ['#/commands', 'nav.commands']];
+const TABS = [['#/', 'nav.cluster'], ['#/doctor', 'nav.doctor'], ['#/users', 'nav.users'], ['#/sessions', 'nav.sessions'], ['#/spaces', 'nav.spaces'],
+  ['#/rooms', 'nav.rooms'], ['#/bridges', 'nav.bridges'], ['#/relays', 'nav.relays'], ['#/certificates', 'nav.certificates'], ['#/log', 'nav.log'],
+  ['#/commands', 'nav.commands']];
+
+/** The management pages by path. Each is loaded when it is first opened. */
+const MANAGEMENT_PAGES = new Map(Object.entries({
+  '/users': () => import('./manage/users.js'),
+  '/users/import': () => import('./manage/user-import.js'),
+  '/sessions': () => import('./manage/sessions.js'),
+  '/spaces': () => import('./manage/spaces.js'),
+  '/rooms': () => import('./manage/rooms.js'),
+  '/bridges': () => import('./manage/bridges.js'),
+  '/relays': () => import('./manage/relays.js'),
+  '/certificates': () => import('./manage/certificates.js'),
+  '/log': () => import('./manage/log.js')}));
 
 /** Renders the header for a logged-in user. */
 function renderHeader() {
@@ -19,7 +32,7 @@ function renderHeader() {
     el('a', {class: 'skip', href: '#page', onclick: (/** @type {Event} */ event) => { event.preventDefault(); focusOn(page); }}, t('skip')),
     el('div', {class: 'wide'}, brand(), el('span', {class: 'where cut', id: 'where'}, location.host),
       el('button', {class: 'button little', onclick: endSession}, t('logout')),
-      el('nav', {class: 'nav', 'aria-label': t('pages')}, ...PAGES.map(([href, text]) => el('a', {href}, t(text))))));
+      el('nav', {class: 'nav', 'aria-label': t('pages')}, ...TABS.map(([href, text]) => el('a', {href}, t(text))))));
   top.hidden = false;
 }
 
@@ -42,9 +55,14 @@ async function endSession() {
 
 /** @param {boolean} ended whether a session has just expired */
 function requireLogin(ended) {
-  view.abort();
+  closeView();
   top.hidden = true;
   showLogin(page, {ended, then: () => { renderHeader(); show(); }});
+}
+
+function closeView() {
+  view.abort();
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
 }
 
 /** @param {HTMLElement} element */
@@ -54,18 +72,36 @@ function focusOn(element) {
   title?.focus();
 }
 
-/** Shows the view that the URL fragment names, such as `#/do/xmpp/sessions?part=alice`. */
+/** Shows the view that the URL fragment names, such as `#/sessions?part=alice`. */
 async function show() {
-  view.abort();
+  try {
+    await route();
+  } catch (error) {
+    // The scripts of a view are fetched when it is opened, and the node may be down by then.
+    fill(page, el('div', {class: 'sheet wide'}, el('p', {class: 'notice stop', role: 'alert'}, t('page.failed'))));
+    throw error;
+  }
+}
+
+async function route() {
+  closeView();
   view = new AbortController();
   const [path, query = ''] = location.hash.slice(1).split('?');
   for (const link of top.querySelectorAll('.nav a')) {
-    const here = link.getAttribute('href') === `#${path || '/'}`;
-    if (here) link.setAttribute('aria-current', 'page');
-    else link.removeAttribute('aria-current');
+    link.removeAttribute('aria-current');
+    if (link.getAttribute('href') === `#/${path.startsWith('/do/') ? 'commands' : path.split('/')[1] ?? ''}`) {
+      link.setAttribute('aria-current', 'page');
+      link.scrollIntoView({block: 'nearest', inline: 'center'});
+    }
   }
   const {signal} = view;
-  if (path.startsWith('/do/') || path === '/commands') {
+  const management = MANAGEMENT_PAGES.get(path);
+  if (management) {
+    const [module] = await Promise.all([management(), hasText('read-only') || loadTexts('/admin/manage')]);
+    if (signal.aborted) return;
+    module.show({page, params: new URLSearchParams(query), signal});
+    focusOn(page);
+  } else if (path.startsWith('/do/') || path === '/commands') {
     const {showCommand, showCommands} = await import('./commands/command-form.js');
     const shown = path === '/commands' ? showCommands(page)
       : showCommand(page, decodeURIComponent(path.slice('/do/'.length)).replaceAll('/', ' '), new URLSearchParams(query));

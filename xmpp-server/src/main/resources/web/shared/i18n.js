@@ -88,6 +88,23 @@ export function formatTime(at) {
  */
 export const formatLogTime = (at) => new Intl.DateTimeFormat('en-GB', {hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3}).format(new Date(at));
 
+/** @param {string} at */
+export const formatDate = (at) => new Intl.DateTimeFormat(locale(), {dateStyle: 'long'}).format(new Date(at));
+
+/**
+ * Formats hours and minutes in a short form, for the axis of a chart.
+ * @param {number} at
+ */
+export const formatTimeOfDay = (at) => new Intl.DateTimeFormat(locale(), {hour: '2-digit', minute: '2-digit', hourCycle: 'h23'}).format(at);
+
+const BYTE_UNITS = /** @type {const} */ (['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte']);
+
+/** @param {number} count */
+export function formatBytes(count) {
+  const size = Math.min(BYTE_UNITS.length - 1, count < 1 ? 0 : Math.floor(Math.log10(count) / 3));
+  return formatNumber(count / 1000 ** size, {style: 'unit', unit: BYTE_UNITS[size], unitDisplay: size ? 'short' : 'long', maximumFractionDigits: size ? 1 : 0});
+}
+
 const UNITS = /** @type {const} */ ([['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]]);
 
 /**

@@ -3,7 +3,7 @@ import {el, fill} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {renderResult} from './command-result.js';
 import {t} from '../../shared/i18n.js';
-import {execute, query} from '../api.js';
+import {execute, fileContent, notesOf, query} from '../api.js';
 import {confirmCommand} from './confirm.js';
 import {fieldOf, isDangerous, isSecretFile, parametersOf, toCommandLine, commandDefinitions} from './definitions.js';
 
@@ -55,7 +55,8 @@ export async function showCommand(page, words, given) {
       const fields = await values(inputs);
       fill(line, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(verb ?? all[0], fields)));
       if (verb && (!isDangerous(verb, fields) || (await confirmCommand(verb, fields)))) {
-        fill(answer, renderResult(await (verb.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields))));
+        const result = await (verb.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields));
+        fill(answer, ...notesOf(result).map((note) => el('p', {class: 'notice care'}, english(note))), renderResult(result));
       }
     } catch (refused) {
       fill(answer, el('div', {class: 'notice stop', role: 'alert'},
@@ -80,7 +81,7 @@ export async function showCommand(page, words, given) {
 }
 
 /** @param {Record<string, unknown>} fields */
-const holdsFile = (fields) => Object.values(fields).some((value) => String(value).startsWith('data:;name='));
+const holdsFile = (fields) => Object.values(fields).some((value) => /^data:;name=|\n/.test(String(value)));
 
 /**
  * @typedef {{parameter: Parameter, field: HTMLElement, value: () => Promise<unknown>}} Input
@@ -120,7 +121,7 @@ function input(parameter, start) {
   if (type === 'file' && !isSecretFile(parameter)) {
     const own = el('input', {id, type: 'file'});
     const there = el('input', {type: 'text', 'aria-label': t('file.there'), placeholder: t('file.there'), value: start, autocomplete: 'off'});
-    return {parameter, field: field(label, own, there), value: async () => (own.files?.[0] ? content(own.files[0]) : there.value.trim())};
+    return {parameter, field: field(label, own, there), value: async () => (own.files?.[0] ? fileContent(own.files[0]) : there.value.trim())};
   }
   if (parameter.repeated) {
     const lines = el('textarea', {id, required, rows: 3, 'aria-describedby': `${id}-hint`}, start);
@@ -132,11 +133,3 @@ function input(parameter, start) {
     placeholder: type === 'time' ? '10m' : null, autocomplete: secret ? 'new-password' : 'off', autocapitalize: 'none', spellcheck: 'false', value: start});
   return {parameter, field: field(label, text), value: async () => (secret ? text.value : text.value.trim())};
 }
-
-/** @param {File} file */
-const content = (file) => new Promise((resolve, reject) => {
-  const reader = new FileReader();
-  reader.onload = () => resolve(String(reader.result).replace(/^data:[^,]*,/, `data:;name=${file.name.replace(/[;,/\\s]/g, '_')};base64,`));
-  reader.onerror = () => reject(reader.error);
-  reader.readAsDataURL(file);
-});

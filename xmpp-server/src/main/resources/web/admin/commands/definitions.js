@@ -47,7 +47,7 @@ export const fieldOf = (parameter) =>
 export const parametersOf = (verb) => [...verb.arguments, ...verb.options];
 
 /** Matches commands that delete something or interrupt service. */
-const DESTRUCTIVE = /(^| )(del|delete|remove|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
+const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
 
 /**
  * Returns whether the command needs confirmation.
@@ -61,7 +61,7 @@ export const isDangerous = (verb, fields) =>
  * Returns the file name of an uploaded file, or the value itself.
  * @param {unknown} value
  */
-export const displayName = (value) => /^data:;name=([^;]*)/.exec(String(value))?.[1] || String(value);
+export const displayName = (value) => /^data:;name=([^;]*)/.exec(String(value))?.[1] || (String(value).includes('\n') ? 'FILE' : String(value));
 
 /** @param {string} word */
 const quoted = (word) => (/^[\w.,:;/@%+=-]+$/.test(word) ? word : `"${word.replaceAll('"', '\\"')}"`);

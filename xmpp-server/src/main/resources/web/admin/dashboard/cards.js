@@ -1,7 +1,7 @@
 // The dashboard's tables: call bridges, users, relays and recent log lines.
 import {el} from '../../shared/dom.js';
 import {commandLine, emptyState, english, statusBadge, table} from '../../shared/components.js';
-import {formatLogTime, hasText, formatTime, formatNumber, t} from '../../shared/i18n.js';
+import {formatBytes, formatLogTime, hasText, formatTime, formatNumber, t} from '../../shared/i18n.js';
 import {isServing} from './verdict.js';
 
 /** @typedef {import('../api-types.js').DashboardData} DashboardData */
@@ -40,7 +40,7 @@ export const sessions = (seen) => [
   table(t('sessions'), [{name: t('node')}, {name: t('people'), number: true}, {name: t('guests'), number: true}],
     (seen.load?.nodes ?? []).map((node) => [el('span', {}, node.node, ' ', age(node)),
       told(node.people === undefined ? undefined : node.people - (node.guests ?? 0)), told(node.guests)])),
-  el('form', {class: 'find field', action: '#/do/xmpp/sessions', onsubmit: find},
+  el('form', {class: 'find field', action: '#/sessions', onsubmit: find},
     el('label', {class: 'unseen', for: 'who'}, t('find.who')),
     el('input', {id: 'who', name: 'part', placeholder: `alice@${seen.domain || 'example.com'}`, autocomplete: 'off', autocapitalize: 'none'}),
     el('button', {class: 'button'}, t('find')))];
@@ -50,7 +50,7 @@ function find(event) {
   event.preventDefault();
   const form = /** @type {HTMLFormElement} */ (event.target);
   const part = String(new FormData(form).get('part') ?? '').trim();
-  location.hash = `#/do/xmpp/sessions${part ? `?part=${encodeURIComponent(part)}` : ''}`;
+  location.hash = `#/sessions${part ? `?part=${encodeURIComponent(part)}` : ''}`;
 }
 
 /** @param {DashboardData} seen */
@@ -65,20 +65,12 @@ export function relays(seen) {
     table(t('relays'),
       [{name: t('node')}, {name: 'UDP', number: true}, {name: 'TCP', number: true}, {name: 'TLS', number: true}, {name: t('relayed'), number: true}],
       nodes.map((node) => [el('span', {}, node.node, ' ', age(node)), told(node.relaysUdp), told(node.relaysTcp), told(node.relaysTls),
-        node.bytesRelayed === undefined ? '–' : bytes(node.bytesRelayed)])),
+        node.bytesRelayed === undefined ? '–' : formatBytes(node.bytesRelayed)])),
     el('div', {class: 'causes'}, el('h3', {}, t('refused')),
       Object.keys(causes).length
         ? el('ul', {}, ...Object.entries(causes).sort((a, b) => b[1] - a[1]).map(([cause, count]) =>
           el('li', {}, el('b', {}, t('times', {count: formatNumber(count)})), ' ', hasText(`cause.${cause}`) ? t(`cause.${cause}`) : english(cause))))
         : el('p', {class: 'soft'}, t('refused.none')))];
-}
-
-const UNITS = /** @type {const} */ (['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte']);
-
-/** @param {number} count */
-function bytes(count) {
-  const size = Math.min(UNITS.length - 1, count < 1 ? 0 : Math.floor(Math.log10(count) / 3));
-  return formatNumber(count / 1000 ** size, {style: 'unit', unit: UNITS[size], unitDisplay: size ? 'short' : 'long', maximumFractionDigits: size ? 1 : 0});
 }
 
 /** @param {DashboardData} seen */

@@ -124,7 +124,7 @@ function pillar(leg, middle, deck, plate, width, tall) {
    * @param {string} words
    */
   const line = (look, below, words) => svg('text', {class: look, x: middle, y: plate + below, 'text-anchor': 'middle'}, cut(words, width - 6));
-  return svg('a', {class: LOOKS[leg.is], href: `#/do/xmpp/sessions?part=${encodeURIComponent(leg.name)}`, 'aria-label': t('drawing.node', {node: leg.name, role})},
+  return svg('a', {class: LOOKS[leg.is], href: `#/sessions?part=${encodeURIComponent(leg.name)}`, 'aria-label': t('drawing.node', {node: leg.name, role})},
     svg('title', {}, leg.name),
     svg('path', {class: 'leg', d: `M${middle - 22} ${plate}L${middle - 9} ${deck + 12}M${middle + 22} ${plate}L${middle + 9} ${deck + 12}`}),
     svg('rect', {class: 'plate', x: middle - width / 2, y: plate, width, height: tall, rx: 3}),

@@ -1,6 +1,6 @@
 // The cluster dashboard, which polls the node while the page is visible.
 import {bridges, log, relays, sessions} from './cards.js';
-import {charts} from './charts.js';
+import {activityCharts} from './charts.js';
 import {el, fill, fillIfChanged} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
@@ -16,8 +16,8 @@ import {facts, computeVerdict, ownName, isServing} from './verdict.js';
  */
 
 const OFTEN = 1500;
-/** The other data, and the rates, are fetched once per this many status polls. */
-const REST = 2, RATES = 6;
+/** The other data is fetched once per this many status polls. */
+const REST = 2;
 
 /**
  * Shows the dashboard until `signal` is aborted.
@@ -29,7 +29,7 @@ export async function showDashboard(page, signal, tell) {
   document.title = 'Trestle';
   /** @type {DashboardData | null} */
   let seen = null;
-  const places = build(page);
+  const places = build(page, activityCharts(signal, () => seen?.terms.map((term) => term.from) ?? []));
   const draw = () => {
     if (seen && !signal.aborted) {
       tell(ownName(seen), seen.domain);
@@ -47,7 +47,7 @@ export async function showDashboard(page, signal, tell) {
         const status = await query('xmpp cluster status');
         // Without a quorum, do not wait for the other nodes.
         /** @type {Rest} */
-        const known = seen ?? (isServing({status}) ? await rest(NOTHING, 0) : NOTHING);
+        const known = seen ?? (isServing({status}) ? await rest(NOTHING) : NOTHING);
         seen = {...known, status, silentSince: 0};
       } catch (failed) {
         if (seen && failed instanceof ApiError && failed.status === 0) seen = {...seen, silentSince: seen.silentSince || Date.now()};
@@ -56,7 +56,7 @@ export async function showDashboard(page, signal, tell) {
       draw();
       if (seen && !seen.silentSince && !asking && turn % REST === 0) {
         asking = true;
-        rest(seen, turn).then((told) => {
+        rest(seen).then((told) => {
           asking = false;
           if (seen) seen = {...told, status: seen.status, silentSince: seen.silentSince};
           draw();
@@ -94,15 +94,14 @@ const pause = (millis, signal) => new Promise((resolve) => {
 /** @typedef {Omit<DashboardData, 'status'>} Rest */
 
 /** @type {Rest} */
-const NOTHING = {load: null, terms: [], alarms: [], refusals: [], rates: null, log: [], domain: '', silentSince: 0};
+const NOTHING = {load: null, terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
  * @param {Rest} known
- * @param {number} turn
  * @returns {Promise<Rest>}
  */
-async function rest(known, turn) {
+async function rest(known) {
   /**
    * @template T
    * @param {string} words
@@ -111,34 +110,38 @@ async function rest(known, turn) {
    * @returns {Promise<T>}
    */
   const ask = (words, part, otherwise) => query(words).then((told) => (part ? told[part] ?? otherwise : told), () => otherwise);
-  const [load, terms, alarms, refusals, log, rates, domain] = await Promise.all([
+  const [load, terms, alarms, refusals, log, domain] = await Promise.all([
     ask('xmpp load', '', known.load), ask('xmpp cluster journal', 'terms', known.terms), ask('xmpp alarms', 'alarms', known.alarms),
     ask('xmpp refusals', 'refusals', known.refusals), ask('xmpp log', 'lines', known.log),
-    turn % RATES === 0 ? ask('xmpp rates', '', known.rates) : known.rates, known.domain || ask('xmpp', 'domain', '')]);
-  return {load, terms, alarms, refusals, log, rates, domain, silentSince: known.silentSince};
+    known.domain || ask('xmpp', 'domain', '')]);
+  return {load, terms, alarms, refusals, log, domain, silentSince: known.silentSince};
 }
 
-/** @param {HTMLElement} page */
-function build(page) {
+/**
+ * @param {HTMLElement} page
+ * @param {ReturnType<typeof activityCharts>} charts
+ */
+function build(page, charts) {
   /**
    * @param {string} title
    * @param {string} width
    * @param {HTMLElement} body
-   * @param {string} [more] the command that shows the details
+   * @param {string} [more] the page that shows the details
    */
   const card = (title, width, body, more) => el('section', {class: `card ${width}`},
-    el('header', {}, el('h2', {}, t(title)), more && el('a', {class: 'small', href: `#/do/${more}`}, t('all'))), body);
+    el('header', {}, el('h2', {}, t(title)), more && el('a', {class: 'small', href: `#/${more}`}, t('all'))), body);
   const places = {
     headline: el('div', {role: 'status'}), verdict: el('div', {class: 'verdict'}), steps: el('div'), busy: el('dl', {class: 'busy'}), drawing: el('div'), caption: el('figcaption'),
-    facts: el('dl', {class: 'facts'}), bridges: el('div'), terms: el('div'), sessions: el('div'), relays: el('div'), rates: el('div'),
+    facts: el('dl', {class: 'facts'}), bridges: el('div'), terms: el('div'), sessions: el('div'), relays: el('div'),
     log: el('ol', {class: 'log', tabindex: '0', dir: 'ltr', 'aria-label': t('log')})};
   fill(page,
     el('div', {class: 'board wide'},
       el('section', {class: 'five first'}, places.headline, places.verdict, places.busy, places.steps),
       el('figure', {class: 'drawing seven'}, places.drawing, places.caption, places.facts),
-      card('bridges', 'seven', places.bridges, 'xmpp/callbridge/list'), card('elections', 'five', places.terms, 'xmpp/cluster/journal'),
-      card('sessions', 'five', places.sessions, 'xmpp/sessions'), card('relays', 'seven', places.relays, 'turn/relays'),
-      card('rates', '', places.rates, 'xmpp/rates'), card('log', '', places.log, 'xmpp/log')));
+      card('bridges', 'seven', places.bridges, 'bridges'), card('elections', 'five', places.terms, 'do/xmpp/cluster/journal'),
+      card('sessions', 'five', places.sessions, 'sessions'), card('relays', 'seven', places.relays, 'relays'),
+      el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
+      card('log', '', places.log, 'log')));
   return places;
 }
 
@@ -149,7 +152,7 @@ function build(page) {
 function show(places, seen) {
   const verdict = computeVerdict(seen);
   const told = facts(seen);
-  const {load, rates} = seen;
+  const {load} = seen;
   document.title = `${verdict.title} · Trestle`;
   fillIfChanged(places.headline, [verdict.sign, verdict.title], () => [el('h1', {class: `headline ${verdict.sign}`, tabindex: '-1'}, verdict.title)]);
   fillIfChanged(places.verdict, verdict, () => [
@@ -172,7 +175,6 @@ function show(places, seen) {
     fillIfChanged(places.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(seen));
   }
   fillIfChanged(places.relays, load?.nodes.map((node) => ({...node, at: node.answers ? '' : node.at})), () => relays(seen));
-  fillIfChanged(places.rates, rates, () => [rates ? charts(rates, seen.terms.map((each) => each.from)) : t('rates.none')]);
   fillIfChanged(places.log, seen.log, () => log(seen));
 }
 

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
@@ -13,6 +14,7 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
+import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
@@ -52,6 +54,8 @@ public final class SpaceCommands implements Capability {
         }
     }
 
+    private record SpacePage(List<SpaceView> spaces, int offset, int total, boolean filtered) {}
+
     private record PolicyView(GuestPolicy policy, String page) {}
 
     private static final Fields<SpaceView> FIELDS = Fields.<SpaceView>of()
@@ -68,8 +72,11 @@ public final class SpaceCommands implements Capability {
             .optional("secret", Schema.TEXT, view -> view.secret(SpaceField.SECRET))
             .optional("Join link", "link", Schema.TEXT, SpaceView::link);
 
-    private static final Fields<List<SpaceView>> LIST =
-            Fields.blocks("spaces", FIELDS, "no spaces; add one with \"space add <name>\"");
+    private static final Fields<SpacePage> LIST = Fields.<SpacePage>of()
+            .with("spaces", Schema.list(FIELDS), SpacePage::spaces)
+            .with("offset", Schema.NUMBER, SpacePage::offset)
+            .with("total", Schema.NUMBER, SpacePage::total)
+            .withText(SpaceCommands::format);
 
     private static final Fields<PolicyView> POLICY = Fields.<PolicyView>of()
             .with("Join page", "page", Schema.TEXT, PolicyView::page)
@@ -111,7 +118,11 @@ public final class SpaceCommands implements Capability {
                         FIELDS,
                         SpaceCommands::add),
                 CommandDefinition.readOnly(
-                        "space list", "[--show-secrets]", "lists the spaces", LIST, SpaceCommands::list),
+                        "space list",
+                        "[--search TEXT] [--limit COUNT] [--offset COUNT] [--show-secrets]",
+                        "lists the spaces; --search: a part of the name, call ID, URI or owner",
+                        LIST,
+                        SpaceCommands::list),
                 CommandDefinition.change(
                         "space show",
                         "<space>",
@@ -167,11 +178,34 @@ public final class SpaceCommands implements Capability {
         return uri.length() <= MAX_DERIVED_URI_CHARS && services.spaces().findByUri(uri) == null ? uri : "";
     }
 
-    private List<SpaceView> list(Request request) {
+    private SpacePage list(Request request) throws ConsoleException {
+        String search = PageOptions.search(request).toLowerCase(Locale.ROOT);
+        int offset = PageOptions.offset(request);
+        int limit = PageOptions.limit(request, Integer.MAX_VALUE, Integer.MAX_VALUE);
         ReadBarrier.await(services.cluster(), request);
-        return services.spaces().list().stream()
+        List<Space> matches = services.spaces().list().stream()
+                .filter(space -> search.isEmpty() || matches(space, search))
+                .toList();
+        List<SpaceView> page = matches.stream()
+                .skip(offset)
+                .limit(limit)
                 .map(space -> view(space, request.has(Usage.SHOW_SECRETS)))
                 .toList();
+        return new SpacePage(page, offset, matches.size(), offset > 0 || !search.isEmpty());
+    }
+
+    /** Secrets are not searched, because a read-only account could otherwise guess them. */
+    private static boolean matches(Space space, String search) {
+        return Stream.of(SpaceField.NAME, SpaceField.CALL_ID, SpaceField.URI, SpaceField.OWNER_JID)
+                .map(space::get)
+                .anyMatch(
+                        value -> value != null && value.toLowerCase(Locale.ROOT).contains(search));
+    }
+
+    private static String format(SpacePage page) {
+        String none = page.filtered() ? "no spaces match" : "no spaces; add one with \"space add <name>\"";
+        return Fields.blocks("spaces", FIELDS, none).text(page.spaces())
+                + PageOptions.continuation(page.offset(), page.spaces().size(), page.total());
     }
 
     private SpaceView show(Request request) throws ConsoleException {

@@ -139,7 +139,7 @@ final class PageRouteTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"admin", "guest"})
+    @ValueSource(strings = {"admin", "admin/manage", "guest"})
     void allLanguagesHaveSameKeysAndPlaceholders(String audience) throws Exception {
         Map<String, String> english = texts(audience, "en");
         for (String language : List.of("fr", "zh-Hant", "ar")) {
@@ -150,8 +150,15 @@ final class PageRouteTest {
                 assertEquals(places(english.getOrDefault(key, "")), places(text), language + " " + key);
             });
         }
+        if (audience.equals("admin/manage")) {
+            // These pages add their texts to those of all admin pages, and must not replace any.
+            texts("admin", "en").forEach((key, text) -> assertEquals(null, english.put(key, text), key));
+        }
         Set<String> missing = new TreeSet<>();
         for (Path script : scripts(audience, "shared")) {
+            if (audience.equals("admin") && script.startsWith(FILES.resolve("admin/manage"))) {
+                continue;
+            }
             Matcher output = TEXT_KEY.matcher(Files.readString(script));
             while (output.find()) {
                 Stream.of(output.group(1), output.group(2) == null ? output.group(1) : output.group(2))

@@ -1,0 +1,123 @@
+package org.trestle.deploy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jivesoftware.smack.sasl.SASLErrorException;
+import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.jxmpp.jid.impl.JidCreate;
+import org.jxmpp.jid.parts.Resourcepart;
+
+/**
+ * The management pages in Chromium. The steps are in {@code src/test/javascript/console.mjs}, and XMPP clients verify their
+ * effects.
+ */
+@Timeout(900)
+final class ConsolePagesIT {
+    private static final String PASSWORD = "operator's password";
+    private static final String MARKUP = "<img src=x onerror=alert(1)>";
+    /** This is one more than a page shows. */
+    private static final int SESSIONS = 26;
+
+    @TempDir
+    Path files;
+
+    @Test
+    void anOperatorManagesANode() throws Exception {
+        PageScript.need();
+        Programs.need("openssl");
+        createCertificate("users", "example.net", "chat.example.net");
+        createCertificate("sales", "example.org", "chat.example.org");
+        List<TestClient> alice = new ArrayList<>();
+        try (TestCluster cluster = TestCluster.onLoopback()) {
+            NodeProcess node = start(cluster);
+            String secret =
+                    node.command("xmpp", "callbridge", "add", "cb1").replaceFirst("(?s).*Secret +: (\\S+).*", "$1");
+            for (int i = 0; i < SESSIONS; i++) {
+                alice.add(TestClient.login(node, "alice", PASSWORD, i == 0 ? MARKUP : "device" + (i - 1)));
+            }
+            for (String room : List.of("team", "sales", "support")) {
+                MultiUserChatManager.getInstanceFor(alice.get(0).connection())
+                        .getMultiUserChat(JidCreate.entityBareFrom(room + "@conference.trestle.test"))
+                        .create(Resourcepart.from("Alice"))
+                        .makeInstant();
+            }
+            try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk");
+                    TestComponent bridge = TestComponent.connect(cluster.components(1), "cb1.trestle.test", secret)) {
+                List<String> steps = PageScript.run(
+                        "console.mjs",
+                        Map.of("PASSWORD", PASSWORD, "FILES", files.toString()),
+                        checks(node, bob, alice.get(SESSIONS - 1)),
+                        "https://" + node.address() + ":" + node.sharedPort() + "/");
+                assertEquals(
+                        "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges relays spaces log "
+                                + "lostConnection certificates readOnlyAccount languagesOnAPhone charts",
+                        String.join(" ", steps),
+                        bridge::toString);
+            }
+        } finally {
+            alice.forEach(TestClient::cut);
+        }
+    }
+
+    private static NodeProcess start(TestCluster cluster) throws Exception {
+        NodeProcess node = cluster.node(1);
+        node.start();
+        node.awaitConsole();
+        node.command("xmpp", "domain", TestCluster.DOMAIN);
+        node.command("xmpp", "multi_domain", "add", "example.net");
+        for (String command : List.of(
+                "user add admin admin",
+                "user add auditor audit",
+                "xmpp user add alice@trestle.test",
+                "xmpp user add bob@trestle.test")) {
+            node.commandWithInput(PASSWORD + "\n", (command + " --password-file -").split(" "));
+        }
+        return node;
+    }
+
+    private static Map<String, PageScript.Action> checks(NodeProcess node, TestClient bob, TestClient lastDevice) {
+        return Map.of(
+                "EXPECT 2 USERS", () -> assertEquals(2, users(node)),
+                "EXPECT 62 USERS", () -> assertEquals(62, users(node)),
+                "EXPECT CAROL LOGS IN",
+                        () -> TestClient.login(node, "carol", "carol's #1 password", "desk")
+                                .close(),
+                "EXPECT BOB IS LOCKED OUT",
+                        () -> {
+                            assertEnded(bob);
+                            assertThrows(
+                                    SASLErrorException.class, () -> TestClient.login(node, "bob", PASSWORD, "desk"));
+                        },
+                "EXPECT BOB LOGS IN",
+                        () -> TestClient.login(node, "bob", "bob's new password", "desk")
+                                .close(),
+                "EXPECT DEVICE24 IS DISCONNECTED", () -> assertEnded(lastDevice));
+    }
+
+    private static long users(NodeProcess node) {
+        return node.command("xmpp", "user", "list").lines().count();
+    }
+
+    private static void assertEnded(TestClient client) throws Exception {
+        String reason = client.awaitEnd(Await.TIMEOUT);
+        assertTrue(reason.contains("stream:error"), reason);
+    }
+
+    private void createCertificate(String name, String domain, String host) throws Exception {
+        String command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -keyout " + name
+                + ".key -out " + name + ".crt -subj /CN=" + domain + " -addext subjectAltName=DNS:" + domain + ",DNS:"
+                + host;
+        Process openssl =
+                new ProcessBuilder(command.split(" ")).directory(files.toFile()).start();
+        assertEquals(0, openssl.waitFor(), command);
+    }
+}

@@ -1,0 +1,343 @@
+// Uses the management pages of one node, and prints one line for each step that passed. ConsolePagesIT prepares the node.
+// Usage: node console.mjs ADDRESS [DIRECTORY FOR SCREENSHOTS], with PASSWORD and FILES (a directory of keys) in the environment.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { launch } from "./chromium.mjs";
+import { logIn, PHONE } from "./console-user.mjs";
+
+const [address, pictures] = process.argv.slice(2);
+const MARKUP = "<img src=x onerror=alert(1)>";
+const PATHS = ["users", "users/import", "sessions", "spaces", "rooms", "bridges", "relays", "certificates", "log"];
+const setup = { browser: await launch(), address, pictures, problems: [] };
+const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
+
+/** Asks the Java test to act or to verify something, and waits until it has. */
+async function request(action) {
+  console.log(action);
+  await once(process.stdin, "data");
+}
+
+const csv = (content, encoding = "utf8") => ({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(content, encoding) });
+const focused = () => page.evaluate(() => document.activeElement.getAttribute("aria-label") ?? document.activeElement.textContent);
+
+async function importUsers() {
+  await open("Users");
+  await page.getByRole("link", { name: "Import" }).click();
+  await page.getByLabel("CSV file").setInputFiles(csv("Email,Department\nbob@trestle.test,Sales\n"));
+  await page.getByRole("alert").getByText(/password/).waitFor();
+
+  const names = ["amina", "chen", "diego", "elif", "farid", "grace"].flatMap((first) =>
+    ["berg", "costa", "haddad", "ito", "kim", "lopez", "novak", "okafor", "patel", "weber"].map((last) => `${first}.${last}@trestle.test;${last} password`));
+  const lines = ["\uFEFFEmail;Password", "alice@trestle.test;another one", "nobody@elsewhere.example;secret", ...names];
+  await page.getByLabel("CSV file").setInputFiles(csv(lines.join("\r\n"), "utf16le"));
+  await row("alice@trestle.test").getByText("Unchanged").waitFor();
+  await row("Line 3").getByText(/elsewhere.example|domain/).waitFor();
+  await picture("import");
+  await page.getByLabel("Also set the passwords").check();
+  await row("alice@trestle.test").getByText("New password").waitFor();
+  await page.getByLabel("Also set the passwords").uncheck();
+  await request("EXPECT 2 USERS");
+  await button("Start the import (60)").click();
+  await text("Some lines were not imported");
+  await request("EXPECT 62 USERS");
+}
+
+async function searchUsers() {
+  await open("Users");
+  await text("1–25 of 62");
+  await button("Next").click();
+  await text("26–50 of 62");
+  await page.keyboard.press("Enter"); // The button has kept the focus.
+  await text("51–62 of 62");
+  await page.reload();
+  await row("grace.weber@trestle.test").waitFor();
+  await page.getByRole("searchbox").fill("HADDAD");
+  await row("amina.haddad@trestle.test").waitFor();
+  assert.equal(await row("@trestle.test").count(), 6);
+  await page.getByRole("searchbox").fill(MARKUP);
+  await button("Clear the search").click();
+  await text("1–25 of 62");
+}
+
+async function addUserByKeyboard() {
+  await button("Add user").focus();
+  await page.keyboard.press("Enter");
+  await page.keyboard.type("alice");
+  await page.keyboard.press("Tab");
+  await page.keyboard.type("carol's #1 password");
+  await page.keyboard.press("Enter");
+  await dialog.getByRole("alert").getByText("alice@trestle.test already exists").waitFor();
+  await picture("add-user");
+  await dialog.getByLabel("Address").fill("Carol");
+  await page.keyboard.press("Enter");
+  await row("carol@trestle.test").waitFor();
+  await request("EXPECT CAROL LOGS IN");
+  assert.equal(await focused(), "Add user");
+}
+
+async function changeUser() {
+  await page.getByRole("searchbox").fill("bob");
+  await button("Disable: bob@trestle.test").click();
+  await finish("Disable");
+  await row("bob@trestle.test").getByText("disabled").waitFor();
+  assert.equal(await focused(), "Enable: bob@trestle.test");
+  await request("EXPECT BOB IS LOCKED OUT");
+  await page.getByRole("searchbox").fill("");
+  await button("Change role: amina.costa@trestle.test").click();
+  await dialog.getByRole("checkbox").check();
+  await finish("Save");
+  await row("amina.costa@trestle.test").getByText("Administrator").waitFor();
+  await picture("users");
+  await page.getByLabel("Kind of account").selectOption("Disabled accounts");
+  await row("amina.costa").waitFor({ state: "detached" });
+  await button("Reset password: bob@trestle.test").click();
+  await button("Generate").click();
+  assert.match(await dialog.getByLabel("New password").inputValue(), /^([a-z2-9]{5}-){3}[a-z2-9]{5}$/);
+  await dialog.getByLabel("New password").fill("bob's new password");
+  await finish("Reset password");
+  await button("Enable: bob@trestle.test").click();
+  await button("Clear the search").click();
+  await request("EXPECT BOB LOGS IN");
+
+  await page.getByRole("searchbox").fill("carol");
+  await button("Delete: carol@trestle.test").click();
+  assert.equal(await dialog.getByRole("button", { name: "Delete" }).isEnabled(), false);
+  await dialog.getByLabel("to confirm").fill("carol@trestle.test");
+  await finish("Delete");
+  await button("Clear the search").waitFor();
+  await request("EXPECT 62 USERS");
+}
+
+async function sessions() {
+  await open("Sessions");
+  await text("1–25 of 27");
+  await row(MARKUP).waitFor();
+  await page.getByRole("table", { name: "Refused logins" }).getByText("bob@trestle.test").waitFor();
+  await button("Next").click();
+  await row("cb1.trestle.test").getByText("active bridge").waitFor();
+  await picture("sessions");
+  await button("Previous").click();
+  await text("1–25 of 27");
+  await page.getByRole("searchbox").fill("DEVICE24");
+  await button("Disconnect: alice@trestle.test/device24").click();
+  await finish("Disconnect");
+  await request("EXPECT DEVICE24 IS DISCONNECTED");
+  await button("Clear the search").click();
+  await text("1–25 of 26");
+}
+
+async function rooms() {
+  await open("Rooms");
+  await row("team@conference.trestle.test").waitFor();
+  await picture("rooms");
+  await button("Details: team@conference.trestle.test").click();
+  await dialog.getByRole("row").filter({ hasText: MARKUP }).getByText("Moderator").waitFor();
+  await picture("room");
+  await page.keyboard.press("Escape");
+  await page.getByRole("searchbox").fill("sales");
+  await row("team@").waitFor({ state: "detached" });
+  await button("Delete: sales@conference.trestle.test").click();
+  await dialog.getByLabel("to confirm").fill("sales");
+  await finish("Delete");
+  await button("Clear the search").waitFor();
+}
+
+async function bridges() {
+  await open("Call bridges");
+  await row("cb1.trestle.test").getByText("connected", { exact: true }).waitFor();
+  await button("Add call bridge").click();
+  await dialog.getByLabel("Name").fill("cb2");
+  await page.keyboard.press("Enter");
+  const secret = (await dialog.locator("code").innerText()).trim();
+  await finish("Close");
+  await button("Show secret: cb2").click();
+  await dialog.getByText(secret).waitFor();
+  await finish("Close");
+  await button("Permissions: cb2").click();
+  await dialog.getByRole("checkbox").check();
+  await finish("Save");
+  await row("cb2.trestle.test").getByText("yes").waitFor();
+  await picture("bridges");
+  await button("Delete: cb2").click();
+  await dialog.getByLabel("to confirm").fill("cb2");
+  await finish("Delete");
+  await row("cb2.trestle.test").waitFor({ state: "detached" });
+  await button("Test: cb1").click();
+  await dialog.getByRole("row").filter({ hasText: "knows the secret" }).getByText("passed").waitFor();
+  await picture("bridge-test");
+  await finish("Close");
+}
+
+async function relays() {
+  await open("Relays");
+  await button("Test the relays").click();
+  await dialog.getByRole("row").filter({ hasText: "UDP" }).getByText("passed").waitFor();
+  await finish("Close");
+  await button("Set the public address").click();
+  await dialog.getByLabel("Public address").fill("not an address");
+  await page.keyboard.press("Enter");
+  await dialog.getByRole("alert").waitFor();
+  await finish("Cancel");
+  await button("Disable").click();
+  await finish("Disable");
+  await button("Enable").click();
+  await page.getByRole("table", { name: "Relays" }).getByText("running").waitFor();
+  await picture("relays");
+}
+
+async function certificates() {
+  /** Fills in the upload form. */
+  async function choose(certificate, key) {
+    await dialog.getByLabel("Certificate", { exact: true }).setInputFiles(`${process.env.FILES}/${certificate}.crt`);
+    await dialog.getByLabel("Private key").setInputFiles(`${process.env.FILES}/${key}.key`);
+  }
+  await open("Certificates");
+  await text("self-signed");
+  await button("Upload certificate").click();
+  await dialog.getByLabel("Install for").selectOption("All nodes: clients of example.net");
+  await choose("users", "sales");
+  await dialog.getByText("chat.example.net").waitFor();
+  await button("Install").click();
+  await dialog.getByRole("alert").getByText(/users\.crt/).waitFor();
+  await choose("users", "users");
+  await picture("upload");
+  await button("Install").click();
+  await row("Clients of example.net").getByText("users.crt").waitFor();
+
+  await button("Upload certificate").click();
+  await choose("sales", "sales");
+  await button("Install").click();
+  await dialog.getByRole("alert").getByText(/not for trestle\.test/).waitFor();
+  await dialog.getByLabel("although clients would refuse").check();
+  await button("Install").click();
+  await dialog.getByText(/is not for/).first().waitFor();
+  await finish("Close");
+  await row("XMPP, call bridges and HTTPS").getByText("sales.crt").waitFor();
+  await text(/clients of trestle\.test refuse/);
+  await picture("certificates");
+}
+
+async function spaces() {
+  await open("Spaces");
+  await text("No spaces yet");
+  for (const name of ["Weekly planning", MARKUP]) {
+    await button("Add space").click();
+    await dialog.getByLabel("Name").fill(name);
+    await dialog.getByLabel("Passcode").fill("2468");
+    await page.keyboard.press("Enter");
+    await dialog.getByText(/\/join\/\d+\?secret=/).waitFor();
+    await finish("Close");
+  }
+  await button("Edit: Weekly planning").click();
+  await dialog.getByLabel("Call ID").fill("5000");
+  await dialog.getByLabel("Owner").fill("alice@trestle.test");
+  await picture("space");
+  await button("Save").click();
+  await dialog.getByText("2468", { exact: true }).waitFor();
+  await finish("Close");
+  await button(`Delete: ${MARKUP}`).click();
+  await dialog.getByLabel("to confirm").fill(MARKUP);
+  await finish("Delete");
+  await row(MARKUP).waitFor({ state: "detached" });
+  await button("Invitation: Weekly planning").click();
+  await dialog.getByText("/join/5000?secret=").waitFor();
+  await finish("Close");
+  await picture("spaces");
+}
+
+async function log() {
+  await open("Log");
+  await page.getByRole("searchbox").fill("ONERROR");
+  await row(`/${MARKUP}" logged in`).waitFor();
+  await page.getByLabel("Level").selectOption("Warnings and errors");
+  await button("Clear the search").click();
+  await row(/info/).first().waitFor();
+  await picture("log");
+}
+
+async function charts() {
+  await page.getByRole("link", { name: "Cluster", exact: true }).click();
+  const response = page.waitForResponse((each) => each.url().endsWith("/xmpp/rates?last=900s"));
+  await page.getByRole("radio", { name: "1 hour" }).focus();
+  await page.keyboard.press("ArrowLeft");
+  await response;
+  const chart = page.getByRole("slider", { name: "Logins per minute" });
+  // An hour has four time labels, and 15 minutes have three.
+  await page.waitForFunction(() => document.querySelectorAll("#chart-logins .time-label").length === 3);
+  assert.match((await chart.locator(".time-label").allTextContents()).join(), /^(\d\d:\d[05],?){3}$/);
+  assert.equal((await chart.locator(".value-label").allTextContents())[0], "0");
+  await picture("dashboard");
+  await chart.press("Home");
+  assert.equal(await chart.getAttribute("aria-valuenow"), "0");
+}
+
+async function lostConnection() {
+  await open("Rooms");
+  await row("team@").waitFor();
+  await page.context().setOffline(true);
+  await button("Refresh").click();
+  await page.getByRole("alert").getByText("The node does not respond").waitFor();
+  await picture("offline");
+  await page.context().setOffline(false);
+  await button("Try again").click();
+  await page.getByRole("alert").waitFor({ state: "detached" });
+}
+
+/** Opens a page and waits until all of its sections have loaded. */
+async function visit(user, path) {
+  await user.page.evaluate((hash) => {
+    document.querySelector("main").replaceChildren();
+    location.hash = hash;
+  }, `#/${path}`);
+  await user.page.waitForFunction(() => document.querySelector(".manage h1") && !document.querySelector("[aria-busy]"));
+  assert.deepEqual(await user.page.getByRole("alert").allInnerTexts(), [], path);
+}
+
+async function readOnlyAccount() {
+  const auditor = await logIn(setup, "auditor");
+  const harmless = /^(First|Previous|Next|Last|Refresh|Copy|Test|Test the relays|Participants)$/;
+  for (const path of PATHS) {
+    await visit(auditor, path);
+    await auditor.text("Read-only account");
+    assert.deepEqual((await auditor.page.locator("main button").allInnerTexts()).filter((label) => !harmless.test(label)), [], path);
+  }
+  const status = await auditor.page.evaluate(async () => (await fetch("/api/v2/xmpp/user/disable",
+    { method: "POST", headers: { "x-trestle": "1", "content-type": "application/json" }, body: '{"jid":"alice@trestle.test"}' })).status);
+  assert.equal(status, 403);
+  await auditor.page.context().close();
+}
+
+async function languagesOnAPhone() {
+  for (const [locale, colorScheme] of [["fr", "light"], ["zh-TW", "light"], ["ar", "dark"]]) {
+    const user = await logIn(setup, "admin", { locale, colorScheme, viewport: PHONE });
+    for (const path of PATHS) {
+      await visit(user, path);
+      const found = await user.page.evaluate(() => ({
+        direction: document.dir,
+        overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
+        unlabelled: [...document.querySelectorAll("input, select")].filter((each) => !each.labels.length && !each.ariaLabel).length,
+        textKeys: document.querySelector("main").innerText.match(/\b(session|import|muc|certificate\.use)\.[a-z]+/g),
+        markup: document.querySelectorAll("img").length }));
+      assert.deepEqual(found, { direction: locale === "ar" ? "rtl" : "ltr", overflow: 0, unlabelled: 0, textKeys: null, markup: 0 }, `${locale} ${path}: ${JSON.stringify(found)}`);
+      await user.picture(`${locale}-${path.replace("/", "-")}`);
+    }
+    await user.page.context().close();
+  }
+}
+
+for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, relays, spaces, log, lostConnection,
+  certificates, readOnlyAccount, languagesOnAPhone, charts]) {
+  try {
+    await step();
+    assert.deepEqual(setup.problems.splice(0), []);
+    console.log(`OK ${step.name}`);
+  } catch (error) {
+    const shown = await page.evaluate(() => (document.querySelector("dialog") ?? document.body).innerText.slice(0, 1500));
+    console.log(`FAILED ${step.name}: ${error.stack}; ${setup.problems.join("; ")}; the page shows: ${shown}`.replace(/\s+/g, " "));
+    // Only a developer's run, which has a short timeout, continues after a failure.
+    if (!process.env.STEP_TIMEOUT_MILLIS) break;
+    await page.reload();
+  }
+}
+await setup.browser.close();
+process.stdin.destroy();

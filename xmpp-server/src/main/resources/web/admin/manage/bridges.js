@@ -1,0 +1,107 @@
+// The page for call bridges: their connections, secrets and permissions.
+import {el} from '../../shared/dom.js';
+import {commandLine, emptyState, english, statusBadge} from '../../shared/components.js';
+import {formatList, t} from '../../shared/i18n.js';
+import {execute, query, withNotesOf} from '../api.js';
+import {outcomeBadge} from './probe-result.js';
+import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
+import {checkbox, textField} from './ui/fields.js';
+import {button, card, facts, forAdmins, identifier, showPage, yesOrNo} from './ui/layout.js';
+import {pagedList, slice} from './ui/paged-list.js';
+import {recordTable, rowAction} from './ui/table.js';
+
+/**
+ * @typedef {object} Bridge
+ * @property {string} callbridge
+ * @property {string | null} domain
+ * @property {string} [secret]
+ * @property {string} [fingerprint]
+ * @property {boolean} [managesUsers]
+ * @property {string[]} [connectedTo] the active node first
+ * @property {string} [refusal] why its latest login was refused
+ */
+
+/** @param {Bridge} bridge */
+const address = ({callbridge, domain}) => (domain ? `${callbridge}.${domain}` : callbridge);
+
+/** @param {import('./ui/layout.js').View} view */
+export function show(view) {
+  const list = pagedList({
+    signal: view.signal, params: view.params, pollMillis: 5000, load,
+    table: {label: t('nav.bridges'), actions, columns: [
+      {name: t('address'), cell: (bridge) => identifier(address(bridge))},
+      {name: t('state'), cell: state},
+      {name: t('node'), cell: (bridge) => bridge.connectedTo?.[0]},
+      {name: t('stands-by'), cell: (bridge) => formatList(bridge.connectedTo?.slice(1) ?? [])},
+      {name: t('bridge.fingerprint'), cell: (bridge) => bridge.fingerprint && identifier(bridge.fingerprint)},
+      {name: t('bridge.manages'), cell: (bridge) => yesOrNo(Boolean(bridge.managesUsers))}]},
+    empty: () => emptyState(t('bridges.none'), el('span', {}, t('bridges.setup')), commandLine('trestle bridge init'))});
+
+  /**
+   * @param {Bridge} bridge
+   * @returns {import('./ui/layout.js').Part[]}
+   */
+  function actions(bridge) {
+    const name = bridge.callbridge;
+    return [rowAction('test', t('test'), name, () => test(name)), ...forAdmins(
+      rowAction('secret', t('bridge.secret.show'), name, () => showSecret(name)),
+      rowAction('permissions', t('bridge.permissions'), name, () => changePermissions(bridge).then(list.refresh)),
+      rowAction('delete', t('delete'), name, () => remove(name).then(list.refresh)))];
+  }
+
+  showPage(view, {title: t('nav.bridges'), lead: t('bridges.lead'), actions: forAdmins(button(t('bridge.add'), () => add().then(list.refresh), 'main'))},
+    card('', list.element));
+}
+
+/** @param {import('./ui/paged-list.js').PageRequest} request */
+async function load(request) {
+  const result = await query('xmpp callbridge list');
+  const page = slice(/** @type {Bridge[]} */ (result.callbridges), request);
+  if (page.rows.some((bridge) => !bridge.connectedTo)) {
+    /** @type {import('../api-types.js').Refusal[]} */
+    const refusals = (await query('xmpp refusals')).refusals;
+    for (const bridge of page.rows) bridge.refusal = refusals.find((each) => each.username?.replace(/^"|"$/g, '') === address(bridge))?.detail;
+  }
+  return withNotesOf(result, page);
+}
+
+/** @param {Bridge} bridge */
+function state({connectedTo, refusal}) {
+  if (connectedTo) return statusBadge('well', t('bridge.connected'));
+  return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.away'));
+}
+
+/** @param {Bridge} bridge */
+const credentials = (bridge) => [facts([t('address'), identifier(address(bridge))]), el('h3', {}, t('bridge.secret')), commandLine(bridge.secret ?? ''),
+  el('p', {class: 'small soft'}, t('bridge.secret.use'))];
+
+function add() {
+  const name = textField(t('name'), {required: true}, t('bridge.name.hint'));
+  const secret = textField(t('bridge.secret.existing'), {type: 'password', autocomplete: 'new-password'}, t('bridge.secret.hint'));
+  return formDialog({title: t('bridge.add'), submit: t('add'), success: t('bridge.added'), parts: [name.element, secret.element],
+    renderResult: (result) => (result.secret ? credentials(result) : []),
+    run: () => (secret.input.value
+      ? execute('xmpp callbridge add-secret', {name: name.input.value.trim(), secret: secret.input.value})
+      : execute('xmpp callbridge add', {name: name.input.value.trim()}))});
+}
+
+/** @param {string} name */
+const showSecret = (name) => detailsDialog(name,
+  async () => /** @type {Bridge[]} */ ((await query('xmpp callbridge list', {'show-secrets': true})).callbridges).filter((each) => each.callbridge === name),
+  (found) => (found.length ? credentials(found[0]) : [t('nothing')]));
+
+/** @param {Bridge} bridge */
+function changePermissions({callbridge: name, managesUsers}) {
+  const granted = checkbox(t('bridge.grant'), Boolean(managesUsers));
+  return formDialog({title: t('bridge.permissions.title', {name}), submit: t('save'), success: t('saved'), parts: [granted.element],
+    run: () => execute(granted.input.checked ? 'xmpp callbridge grant' : 'xmpp callbridge withdraw', {name})});
+}
+
+/** @param {string} name */
+const test = (name) => detailsDialog(t('test.title', {name}), () => query('probe callbridge', {name}), (result) =>
+  result.nodes.flatMap((/** @type {{node: string, steps: any[]}} */ {node, steps}) => [el('h3', {}, node), recordTable({label: node, columns: [
+    {name: t('result'), cell: outcomeBadge}, {name: t('details'), cell: (/** @type {any} */ step) => english(step.words)}]}, steps)]));
+
+/** @param {string} name */
+const remove = (name) => confirmAndRun({title: t('delete.title', {name}), effect: t('gone.xmpp callbridge del', {name}), submit: t('delete'),
+  success: t('deleted', {name}), confirmName: name}, 'xmpp callbridge del', {name});

@@ -1,0 +1,60 @@
+// The page for the certificates that the nodes present: their names, issuers, expiry and uses.
+import {el} from '../../shared/dom.js';
+import {emptyState, statusBadge} from '../../shared/components.js';
+import {formatDate, formatList, formatSeconds, t} from '../../shared/i18n.js';
+import {query} from '../api.js';
+import {uploadCertificate} from './certificate-upload.js';
+import {button, facts, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
+import {loader} from './ui/loader.js';
+import {recordTable} from './ui/table.js';
+
+/**
+ * @typedef {{node: string, service: 'node' | 'domain' | 'relay', domain?: string, file: string}} Use
+ * @typedef {{subject: string, issuer: string, names: string[], validFrom: string, validUntil: string, sha256: string}} Certificate
+ */
+
+/** A certificate expires soon within this time or within a quarter of its lifetime, whichever is shorter, as for the alarm. */
+const WARNING_MILLIS = 30 * 86_400_000;
+
+/** @param {import('./ui/layout.js').View} view */
+export function show(view) {
+  const list = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki usage'),
+    render: ({certificates}) => (certificates.length ? certificates.map(certificateCard) : [emptyState(t('nothing'))])});
+  showPage(view, {title: t('nav.certificates'), lead: t('certificates.lead'), actions: [
+    el('a', {class: 'button', href: '#/do/pki/list'}, t('certificates.files')),
+    ...forAdmins(button(t('certificate.upload'), () => uploadCertificate(summary).then(list.refresh), 'main'))]},
+  list.element);
+}
+
+/** @param {Certificate} certificate */
+function validity({validFrom, validUntil}) {
+  const start = Date.parse(validFrom), end = Date.parse(validUntil), left = end - Date.now();
+  if (left <= 0) return statusBadge('stop', t('certificate.expired'));
+  if (start > Date.now()) return statusBadge('stop', t('certificate.future'));
+  return statusBadge(left < Math.min(WARNING_MILLIS, (end - start) / 4) ? 'care' : 'well', t('certificate.expires', {time: formatSeconds(left / 1000)}));
+}
+
+/** @param {Certificate} certificate */
+const summary = (certificate) => [
+  el('ul', {class: 'names', 'aria-label': t('certificate.names')}, ...certificate.names.map((name) => el('li', {class: 'badge'}, identifier(name)))),
+  facts([t('certificate.issuer'), certificate.issuer === certificate.subject ? statusBadge('care', t('certificate.self-signed')) : identifier(certificate.issuer)],
+    [t('certificate.from'), formatDate(certificate.validFrom)], [t('certificate.until'), formatDate(certificate.validUntil)], [t('state'), validity(certificate)])];
+
+/** @param {Certificate & {uses: Use[], problems?: string[]}} certificate */
+function certificateCard(certificate) {
+  /** @type {Map<string, Use[]>} The uses that differ only in their node. */
+  const groups = new Map();
+  for (const use of certificate.uses) {
+    const key = JSON.stringify([use.service, use.domain, use.file]);
+    groups.set(key, [...groups.get(key) ?? [], use]);
+  }
+  return el('section', {class: 'card certificate'},
+    el('div', {class: 'stack'}, el('h2', {}, identifier(certificate.subject || certificate.names[0])), ...summary(certificate)),
+    el('div', {class: 'stack'},
+      recordTable({label: t('certificate.uses'), columns: [
+        {name: t('certificate.uses'), cell: ([use]) => t(`certificate.use.${use.service}`, {domain: use.domain ?? ''})},
+        {name: t('nodes'), cell: (uses) => formatList(uses.map((use) => use.node))},
+        {name: t('file'), cell: ([use]) => identifier(use.file)}]}, [...groups.values()]),
+      el('p', {class: 'fingerprint soft'}, identifier(`SHA-256 ${certificate.sha256}`))),
+    warnings(certificate.problems ?? []));
+}

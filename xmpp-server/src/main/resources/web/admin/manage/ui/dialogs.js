@@ -1,0 +1,145 @@
+// Modal dialogs: forms that run a command, confirmations, and results.
+import {el, fill} from '../../../shared/dom.js';
+import {toast} from '../../../shared/components.js';
+import {t} from '../../../shared/i18n.js';
+import {execute, notesOf} from '../../api.js';
+import {textField} from './fields.js';
+import {button, errorNotice, warnings} from './layout.js';
+import {loader} from './loader.js';
+
+/** @typedef {import('./layout.js').Part} Part */
+
+let dialogs = 0;
+
+/**
+ * Opens a dialog. Its signal is aborted when it closes.
+ * @param {string} title
+ * @param {string} style further CSS classes
+ */
+function open(title, style) {
+  const id = `dialog${++dialogs}`;
+  const body = el('div', {class: 'stack'});
+  const dialog = el('dialog', {class: `dialog manage ${style}`, 'aria-labelledby': id}, el('h2', {id}, title), body);
+  const lifetime = new AbortController();
+  /** @type {Promise<void>} */
+  const closed = new Promise((resolve) => dialog.addEventListener('close', () => {
+    dialog.remove();
+    lifetime.abort();
+    resolve();
+  }));
+  document.body.append(dialog);
+  const closeButton = () => el('div', {class: 'actions'}, button(t('close'), () => dialog.close()));
+  return {dialog, body, closed, closeButton, signal: lifetime.signal};
+}
+
+/**
+ * Shows information until the user closes it.
+ * @param {string} title
+ * @param {...Part} parts
+ */
+export function messageDialog(title, ...parts) {
+  const {dialog, body, closed, closeButton} = open(title, '');
+  fill(body, ...parts, closeButton());
+  dialog.showModal();
+  return closed;
+}
+
+/**
+ * Shows data that must first be loaded.
+ * @template T
+ * @param {string} title
+ * @param {() => Promise<T>} load
+ * @param {(data: T, signal: AbortSignal) => Part[]} render
+ */
+export function detailsDialog(title, load, render) {
+  const {dialog, body, closed, closeButton, signal} = open(title, 'large');
+  fill(body, loader({signal, load, render: (data) => render(data, signal)}).element, closeButton());
+  dialog.showModal();
+  return closed;
+}
+
+/**
+ * Shows a form. If the command fails, the form stays open with its input and shows the reason.
+ * @param {object} options
+ * @param {string} options.title
+ * @param {Part[]} options.parts
+ * @param {string} options.submit the label of the submit button
+ * @param {() => Promise<any>} options.run runs the command
+ * @param {string} options.success the confirmation
+ * @param {(result: any) => Part[]} [options.renderResult] keeps the dialog open to show the result
+ * @param {boolean} [options.danger]
+ * @param {string} [options.confirmName] a name that the user must type, for a change that cannot be undone
+ * @returns {Promise<any>} the command's result after the dialog has closed, or undefined if the user cancelled
+ */
+export async function formDialog({title, parts, submit, run, success, renderResult, danger, confirmName}) {
+  const {dialog, body, closed, closeButton} = open(title, '');
+  const error = el('div', {class: 'load-status'});
+  const go = el('button', {class: `button ${danger ? 'danger' : 'main'}`, disabled: Boolean(confirmName)}, submit);
+  const cancel = button(t('sure.no'), () => dialog.close());
+  const name = confirmName && textField(t('sure.type', {name: confirmName}),
+    {dir: 'auto', oninput: (event) => { go.disabled = event.target.value.trim().normalize() !== confirmName.trim().normalize(); }});
+  let busy = false;
+  let result;
+
+  /** @param {boolean} value */
+  function setBusy(value) {
+    busy = value;
+    cancel.disabled = value;
+    go.setAttribute('aria-disabled', String(value));
+  }
+
+  /** @param {Event} event */
+  async function onsubmit(event) {
+    event.preventDefault();
+    if (busy) return;
+    setBusy(true);
+    fill(error);
+    try {
+      result = await run();
+      const notes = notesOf(result);
+      if (renderResult || notes.length) {
+        fill(body, el('p', {class: 'sign well', role: 'status'}, success), warnings(notes), ...(renderResult?.(result) ?? []), closeButton());
+        body.querySelector('button')?.focus();
+      } else {
+        dialog.close();
+        toast(success);
+      }
+    } catch (failure) {
+      const notice = errorNotice(t('not-done'), failure, t('change.no-response'));
+      if (dialog.open) fill(error, notice);
+      else messageDialog(title, notice);
+    }
+    setBusy(false);
+  }
+
+  dialog.addEventListener('cancel', (event) => { if (busy) event.preventDefault(); });
+  fill(body, el('form', {onsubmit}, ...parts, name && name.element, error, el('div', {class: 'actions'}, go, cancel)));
+  dialog.showModal();
+  await closed;
+  return result;
+}
+
+/**
+ * Asks for confirmation of a command that interrupts a service or deletes something, and then runs it.
+ * @param {{title: string, effect: string, submit: string, success: string, confirmName?: string}} texts
+ * @param {string} command
+ * @param {Record<string, unknown>} [fields]
+ */
+export const confirmAndRun = ({effect, ...texts}, command, fields) =>
+  formDialog({...texts, danger: true, parts: [el('p', {}, effect)], run: () => execute(command, fields)});
+
+/**
+ * Runs a command that needs no confirmation.
+ * @param {string} success
+ * @param {string} command
+ * @param {Record<string, unknown>} [fields]
+ */
+export async function runNow(success, command, fields) {
+  try {
+    const notes = notesOf(await execute(command, fields));
+    if (notes.length) await messageDialog(success, warnings(notes));
+    else toast(success);
+  } catch (failure) {
+    await messageDialog(t('command.failed'), errorNotice(t('not-done'), failure, t('change.no-response')));
+  }
+}

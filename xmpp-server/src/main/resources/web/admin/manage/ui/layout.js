@@ -1,0 +1,83 @@
+// The frame of a management page, and the small elements that all of these pages use.
+import {el, fill} from '../../../shared/dom.js';
+import {english} from '../../../shared/components.js';
+import {formatTime, t} from '../../../shared/i18n.js';
+import {ApiError, readOnly} from '../../api.js';
+
+/**
+ * @typedef {import('../../../shared/dom.js').Part} Part
+ *
+ * @typedef {object} View what the router gives to a page
+ * @property {HTMLElement} page the element to fill
+ * @property {URLSearchParams} params the parameters in the URL fragment
+ * @property {AbortSignal} signal aborted when the user leaves the page
+ */
+
+/**
+ * Shows a page.
+ * @param {View} view
+ * @param {{title: string, lead: string, actions?: Part[]}} header
+ * @param {...Part} sections
+ */
+export function showPage({page}, {title, lead, actions = []}, ...sections) {
+  document.title = `${title} · Trestle`;
+  fill(page, el('div', {class: 'sheet wide manage'},
+    el('header', {class: 'page-header'},
+      el('div', {}, el('h1', {tabindex: '-1'}, title), el('p', {class: 'soft'}, lead)),
+      el('div', {class: 'actions'}, ...actions, readOnly && el('span', {class: 'badge rest'}, t('read-only')))),
+    ...sections));
+}
+
+/**
+ * @param {string} title empty if the page's title names the card
+ * @param {...Part} parts
+ */
+export const card = (title, ...parts) => el('section', {class: 'card stack'}, title && el('h2', {}, title), ...parts);
+
+/**
+ * @param {string} label
+ * @param {() => unknown} onclick
+ * @param {string} [style] further CSS classes
+ */
+export const button = (label, onclick, style = '') => el('button', {class: `button ${style}`, type: 'button', onclick}, label);
+
+/**
+ * Returns the parts, or none for a read-only account. The node enforces the same rule.
+ * @param {...Part} parts
+ */
+export const forAdmins = (...parts) => (readOnly ? [] : parts);
+
+/**
+ * Shows an address or another technical value, which reads from left to right in every language.
+ * @param {string} text
+ */
+export const identifier = (text) => el('bdi', {class: 'identifier', dir: 'ltr'}, text);
+
+/** @param {string | undefined} at */
+export const time = (at) => (at ? el('time', {datetime: at, title: at}, formatTime(at)) : null);
+
+/**
+ * Shows labelled values, omitting those that are null or undefined.
+ * @param {...[string, Part]} entries
+ */
+export const facts = (...entries) => el('dl', {class: 'facts'},
+  ...entries.map(([label, value]) => value !== null && value !== undefined && el('div', {}, el('dt', {}, label), el('dd', {}, value))));
+
+/** @param {boolean} value */
+export const yesOrNo = (value) => t(value ? 'yes' : 'no');
+
+/**
+ * Shows the warnings that a command printed.
+ * @param {string[]} notes
+ */
+export const warnings = (notes) => (notes.length ? el('div', {class: 'notice care'}, ...notes.map((note) => el('p', {}, english(note)))) : null);
+
+/**
+ * Shows why a request failed.
+ * @param {string} title
+ * @param {unknown} error
+ * @param {string} noResponse the explanation if the node did not respond
+ */
+export const errorNotice = (title, error, noResponse) => el('div', {class: 'notice stop', role: 'alert'},
+  el('h3', {class: 'sign'}, title),
+  el('p', {}, error instanceof ApiError && error.status === 0 ? noResponse : english(error instanceof Error ? error.message : String(error))));
