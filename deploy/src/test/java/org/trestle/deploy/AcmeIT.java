@@ -69,6 +69,20 @@ final class AcmeIT {
                 1,
                 log.lines().filter(line -> line.contains("Issued certificate")).count(),
                 log);
+
+        // The domain of Jitsi's service accounts is not ordered, and keeps the self-signed certificate.
+        cluster.node(2).command("xmpp", "jitsi", "enable", TestCluster.DOMAIN);
+        String renewed = cluster.node(2).command("pki", "acme", "renew");
+        assertTrue(
+                renewed.startsWith("SUCCESS: obtained a certificate for " + TestCluster.DOMAIN + ", valid"), renewed);
+        assertEquals(
+                2,
+                pebble.log()
+                        .lines()
+                        .filter(line -> line.contains("Issued certificate"))
+                        .count());
+        String alarms = cluster.node(2).command("xmpp", "alarms");
+        assertFalse(alarms.contains("certificate"), alarms);
     }
 
     private static boolean isTrusted(SSLContext client, NodeProcess node, int port, String name) {

@@ -4,7 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -109,6 +114,35 @@ final class MailTlsTest {
         }
     }
 
+    @Test
+    void webhookVerifiesTheCertificateToo() throws Exception {
+        assertEquals("status 204", postToWebhook("localhost", bundle));
+        String untrusted = assertThrows(IOException.class, () -> postToWebhook("localhost", null))
+                .getMessage();
+        assertTrue(untrusted.contains("trestle.alarms.webhook.bundle"), untrusted);
+        String other = assertThrows(IOException.class, () -> postToWebhook("chat.example.org", bundle))
+                .getMessage();
+        assertTrue(other.startsWith("its certificate is for chat.example.org: "), other);
+    }
+
+    private String postToWebhook(String certifiedName, @Nullable Path trust) throws Exception {
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(
+                new HttpsConfigurator(context(new TestCa.CertificateSpec("CN=hook", certifiedName))));
+        server.createContext("/", exchange -> {
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            URI url = URI.create("https://localhost:" + server.getAddress().getPort() + "/hook");
+            return new WebhookChannel(new NotificationConfig.Webhook(url, trust, null)).send(NOTICE);
+        } finally {
+            server.stop(0);
+        }
+    }
+
     private String refusal(MailServer server, Security security, @Nullable Path trust) {
         return assertThrows(IOException.class, () -> send(server, security, trust))
                 .getMessage();
@@ -128,8 +162,12 @@ final class MailTlsTest {
                 .send(NOTICE);
     }
 
-    private MailServer server(Security security, TestCa.CertificateSpec wish) throws Exception {
-        TestCa.Issued issued = authority.issue(wish);
+    private MailServer server(Security security, TestCa.CertificateSpec spec) throws Exception {
+        return new MailServer(security, context(spec));
+    }
+
+    private SSLContext context(TestCa.CertificateSpec spec) throws Exception {
+        TestCa.Issued issued = authority.issue(spec);
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry("mail", issued.key().getPrivate(), new char[0], new Certificate[] {issued.certificate()});
@@ -137,6 +175,6 @@ final class MailTlsTest {
         keys.init(store, new char[0]);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), null, null);
-        return new MailServer(security, context);
+        return context;
     }
 }
