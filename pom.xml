@@ -504,7 +504,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.plugin.version}</version>
         <configuration>
-          <argLine>${trestle.opens} -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true</argLine>
+          <!-- Test JVMs are too short-lived to repay the work of the optimizing compiler. -->
+          <argLine>${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
         <executions>

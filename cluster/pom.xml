@@ -73,20 +73,20 @@
 
   <build>
     <plugins>
-      <!-- These tests mostly wait for elections, so two classes run in parallel, each in its own network. -->
+      <!-- These tests mostly wait for elections, so several classes run in parallel, each in its own network. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
-          <argLine>${trestle.opens} -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true</argLine>
+          <forkCount>5</forkCount>
+          <argLine>${trestle.opens} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
         </configuration>
         <executions>
           <execution>

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Timeout;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(400)
 final class RestartIT {
-    /** Each user takes 6 ms of CPU time for its SCRAM keys. */
-    private static final int USERS = Integer.getInteger("trestle.users", 3000);
+    /** Five batches of an import. Deriving the SCRAM keys of each user dominates the duration of the test. */
+    private static final int USERS = Integer.getInteger("trestle.users", 1000);
 
     private static final Pattern SELF = Pattern.compile("\"self\"\\s*:\\s*\"([0-9a-f]{16})\"");
 
@@ -99,7 +99,7 @@ final class RestartIT {
     @Test
     @Timeout(900)
     @Order(3)
-    void thousandsOfUsersAreImportedAndKnownEverywhere() throws Exception {
+    void aLargeImportReachesEveryNode() throws Exception {
         StringBuilder csv = new StringBuilder("jid,password\n");
         for (int i = 0; i < USERS; i++) {
             csv.append("user")

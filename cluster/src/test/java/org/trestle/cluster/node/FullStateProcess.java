@@ -39,12 +39,12 @@ final class FullStateProcess {
     }
 
     private static void run(String[] args) throws Exception {
-        LoopbackCluster grounds = new LoopbackCluster();
+        LoopbackCluster nodes = new LoopbackCluster();
         Path data = Path.of(args[0]);
-        ClusterNode node = grounds.open(grounds.settings(data, Integer.parseInt(args[1])));
-        grounds.until(() -> node.serving() ? "" : node.status().toString());
+        ClusterNode node = nodes.open(nodes.settings(data, Integer.parseInt(args[1])));
+        nodes.until(() -> node.serving() ? "" : node.status().toString());
         switch (args[2]) {
-            case "fill" -> fill(grounds, node, data);
+            case "fill" -> fill(nodes, node, data);
             case "serve" -> {
                 for (int i = 0; i < ATTEMPTS; i++) {
                     System.out.println("token " + LoopbackCluster.invitation(node));
@@ -54,7 +54,7 @@ final class FullStateProcess {
             default -> throw new IllegalArgumentException(args[2]);
         }
         if (!args[2].equals("serve")) {
-            grounds.until(() -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state is not here yet");
+            nodes.until(() -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state is not here yet");
         }
         LoopbackCluster.await(node.tables().barrier());
         System.out.println("rows " + content(node.tables()));
@@ -68,7 +68,7 @@ final class FullStateProcess {
     private static void join(ClusterNode node, List<String> tokens) {
         Exception failure = null;
         for (String token : tokens) {
-            failure = LoopbackCluster.failure(node.join(LoopbackCluster.address(1), token, true, words -> {}));
+            failure = LoopbackCluster.failure(node.join(LoopbackCluster.address(1), token, true, progress -> {}));
             if (failure == null) {
                 return;
             }
@@ -88,8 +88,8 @@ final class FullStateProcess {
         return content;
     }
 
-    private static void fill(LoopbackCluster grounds, ClusterNode node, Path data) throws Exception {
-        LoopbackCluster.await(node.initialize(words -> {}));
+    private static void fill(LoopbackCluster nodes, ClusterNode node, Path data) throws Exception {
+        LoopbackCluster.await(node.initialize(progress -> {}));
         Tables tables = node.tables();
         for (int i = 0; i < ACCOUNTS; i += 1_000) {
             Change.Builder change = Change.of();
@@ -113,7 +113,7 @@ final class FullStateProcess {
         LoopbackCluster.await(tables.commit(
                 Change.of().delete("of-account.offline", "user0@trestle.test/0").build()));
         require(kept(message(tables, 0)), "there was no room after a message had gone");
-        grounds.until(() -> snapshot(data) ? "" : "no snapshot yet");
+        nodes.until(() -> snapshot(data) ? "" : "no snapshot yet");
     }
 
     private static CompletionStage<Tables.Outcome> message(Tables tables, int number) {

@@ -29,21 +29,21 @@ final class HaltingNode {
                 Runtime.getRuntime().halt(HALTED);
             }
         };
-        LoopbackCluster grounds = new LoopbackCluster();
+        LoopbackCluster nodes = new LoopbackCluster();
         int number = Integer.parseInt(args[1]);
-        ClusterNode node = grounds.open(grounds.settings(Path.of(args[0]), number), halt);
+        ClusterNode node = nodes.open(nodes.settings(Path.of(args[0]), number), halt);
         switch (args[3]) {
             case "join" ->
                 LoopbackCluster.await(
-                        node.join(LoopbackCluster.address(Integer.parseInt(args[4])), args[5], true, words -> {}));
+                        node.join(LoopbackCluster.address(Integer.parseInt(args[4])), args[5], true, progress -> {}));
             case "leave" -> {
-                grounds.until(() -> node.serving() ? "" : node.status().toString());
-                LoopbackCluster.await(node.evacuate(true, words -> {}));
+                nodes.until(() -> node.serving() ? "" : node.status().toString());
+                LoopbackCluster.await(node.evacuate(true, progress -> {}));
             }
             case "remove" -> {
                 NodeId dead = new NodeId(args[4]);
-                grounds.sees(node, dead, false);
-                LoopbackCluster.await(node.remove(dead, false, words -> {}));
+                nodes.sees(node, dead, false);
+                LoopbackCluster.await(node.remove(dead, false, progress -> {}));
             }
             default -> throw new IllegalArgumentException(args[3]);
         }

@@ -18,28 +18,28 @@ final class MembershipTest {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     private ClusterNode node(int number) throws Exception {
-        return grounds.open(grounds.settings(data.resolve("n" + number), number));
+        return nodes.open(nodes.settings(data.resolve("n" + number), number));
     }
 
     @Test
     void threeNodesFormAClusterOneLeavesAndItsDataStays() throws Exception {
         ClusterNode one = node(1);
-        LoopbackCluster.await(one.initialize(words -> {}));
+        LoopbackCluster.await(one.initialize(progress -> {}));
         ClusterNode two = node(2);
         NodeId alone = two.self();
         LoopbackCluster.put(two, "users", "bob");
         MembershipException refusal = assertThrows(
                 MembershipException.class,
                 () -> LoopbackCluster.await(
-                        two.join(LoopbackCluster.address(1), LoopbackCluster.invitation(one), false, words -> {})));
+                        two.join(LoopbackCluster.address(1), LoopbackCluster.invitation(one), false, progress -> {})));
         assertTrue(refusal.getMessage().contains("1 of users (bob)"), refusal.getMessage());
         assertEquals(alone, two.self());
         assertTrue(two.serving());
@@ -48,7 +48,7 @@ final class MembershipTest {
         assertNotEquals(alone, two.self());
         ClusterNode three = node(3);
         LoopbackCluster.join(three, two, false);
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
         byte[] question = {1, 2, 3};
         assertArrayEquals(question, LoopbackCluster.await(three.rpc().call(two.self(), "echo", question)));
         Exception unknown = assertThrows(
@@ -58,11 +58,11 @@ final class MembershipTest {
         LoopbackCluster.await(two.tables().barrier());
         assertEquals(1, two.tables().rows("users").size());
 
-        LoopbackCluster.await(three.evacuate(true, words -> {}));
-        grounds.agree(one, two);
-        grounds.agree(three);
+        LoopbackCluster.await(three.evacuate(true, progress -> {}));
+        nodes.agree(one, two);
+        nodes.agree(three);
         assertEquals(1, three.tables().rows("users").size());
         LoopbackCluster.join(three, one, false);
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
     }
 }

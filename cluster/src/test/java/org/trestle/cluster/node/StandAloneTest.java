@@ -22,16 +22,16 @@ final class StandAloneTest {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     @Test
     void refusesToWriteAnUndeclaredTable() throws Exception {
-        ClusterNode node = grounds.open(grounds.settings(data, 1));
+        ClusterNode node = nodes.open(nodes.settings(data, 1));
         Change change = Change.of().put("forgotten", "key", new byte[1]).build();
         assertThrows(IllegalStateException.class, () -> node.tables().commit(change));
         assertThrows(IllegalStateException.class, () -> node.tables().stage("large", 0, change));
@@ -39,7 +39,7 @@ final class StandAloneTest {
 
     @Test
     void aFirstStartIsAClusterOfOneAndItsIdAndDataOutliveARestart() throws Exception {
-        ClusterNode node = grounds.open(grounds.settings(data, 1));
+        ClusterNode node = nodes.open(nodes.settings(data, 1));
         assertTrue(node.serving());
         NodeId id = node.self();
         ClusterStatus status = node.status();
@@ -49,13 +49,13 @@ final class StandAloneTest {
         byte[] value = "keys".getBytes(StandardCharsets.UTF_8);
         LoopbackCluster.await(
                 node.tables().commit(Change.of().put("users", "alice", value).build()));
-        LoopbackCluster.await(node.initialize(words -> {}));
-        LoopbackCluster.await(node.initialize(words -> {}));
+        LoopbackCluster.await(node.initialize(progress -> {}));
+        LoopbackCluster.await(node.initialize(progress -> {}));
         assertTrue(node.status().clustered());
         assertNotNull(LoopbackCluster.await(node.invite(Duration.ofMinutes(5))).token());
         LoopbackCluster.await(node.close());
 
-        ClusterNode again = grounds.open(grounds.settings(data, 1));
+        ClusterNode again = nodes.open(nodes.settings(data, 1));
         assertEquals(id, again.self());
         assertTrue(again.serving());
         assertArrayEquals(value, again.tables().get("users", "alice").value());

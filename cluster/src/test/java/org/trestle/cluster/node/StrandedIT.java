@@ -19,7 +19,7 @@ final class StrandedIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private NodeId alone;
@@ -27,20 +27,20 @@ final class StrandedIT {
 
     @BeforeEach
     void start() throws Exception {
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        LoopbackCluster.await(one.initialize(words -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        LoopbackCluster.await(one.initialize(progress -> {}));
         AtomicBoolean once = new AtomicBoolean(true);
         CrashPoint memberDies = step -> {
             if (step.equals("join: vote") && once.getAndSet(false)) {
                 one.close().toCompletableFuture().join();
             }
         };
-        two = grounds.open(grounds.settings(data.resolve("n2"), 2), memberDies);
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2), memberDies);
         LoopbackCluster.put(one, "users", "alice");
         LoopbackCluster.put(two, "users", "alice");
         alone = two.self();
         token = LoopbackCluster.invitation(one);
-        Exception failure = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, words -> {}));
+        Exception failure = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, progress -> {}));
         assertNotNull(failure);
         assertTrue(failure.getMessage().contains("no member confirmed"), failure.getMessage());
         assertFalse(two.serving());
@@ -49,21 +49,21 @@ final class StrandedIT {
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     @Test
     void rollsBackWhenTheJoinIsAbandoned() throws Exception {
-        Exception refusal = LoopbackCluster.failure(two.evacuate(false, words -> {}));
+        Exception refusal = LoopbackCluster.failure(two.evacuate(false, progress -> {}));
         assertNotNull(refusal);
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        grounds.until(() -> one.serving() ? "" : one.status().toString());
-        assertEquals(null, LoopbackCluster.failure(two.evacuate(false, words -> {})));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        nodes.until(() -> one.serving() ? "" : one.status().toString());
+        assertEquals(null, LoopbackCluster.failure(two.evacuate(false, progress -> {})));
         assertEquals(alone, two.self());
-        grounds.agree(two);
-        grounds.agree(one);
+        nodes.agree(two);
+        nodes.agree(one);
         assertEquals("alice", LoopbackCluster.text(two, "users", "alice"));
         LoopbackCluster.join(two, one, true);
-        grounds.agree(one, two);
+        nodes.agree(one, two);
     }
 }

@@ -17,29 +17,29 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /** No node is ever listed twice after it loses its disk, moves, or returns after its removal. */
-final class ReplacingTest {
+final class ReplacementIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private ClusterNode three;
 
     @BeforeEach
     void start() throws Exception {
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        LoopbackCluster.await(one.initialize(words -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        LoopbackCluster.await(one.initialize(progress -> {}));
         LoopbackCluster.join(two, one, true);
         LoopbackCluster.join(three, one, false);
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
     }
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     @Test
@@ -47,10 +47,10 @@ final class ReplacingTest {
         for (int round = 0; round < 3; round++) {
             NodeId dead = three.self();
             LoopbackCluster.await(three.close());
-            three = grounds.open(grounds.settings(data.resolve("empty" + round), 3));
+            three = nodes.open(nodes.settings(data.resolve("empty" + round), 3));
             assertNotEquals(dead, three.self());
             LoopbackCluster.join(three, two, false);
-            grounds.agree(one, two, three);
+            nodes.agree(one, two, three);
             assertNotEquals(dead, three.self());
         }
     }
@@ -58,7 +58,7 @@ final class ReplacingTest {
     @Test
     void theAddressOfALivingMemberIsNotGivenToAnother() throws Exception {
         String token = LoopbackCluster.invitation(one);
-        ClusterSettings place = grounds.settings(data.resolve("n4"), 4);
+        ClusterSettings place = nodes.settings(data.resolve("n4"), 4);
         ClusterSettings false3 = new ClusterSettings(
                 place.data(),
                 "impostor",
@@ -67,26 +67,26 @@ final class ReplacingTest {
                 place.client(),
                 place.tuning(),
                 place.lease());
-        ClusterNode impostor = grounds.open(false3);
+        ClusterNode impostor = nodes.open(false3);
         NodeId before = impostor.self();
         Exception refusal;
         do { // retry while the cluster has no leader
-            refusal = LoopbackCluster.failure(impostor.join(LoopbackCluster.address(1), token, false, words -> {}));
+            refusal = LoopbackCluster.failure(impostor.join(LoopbackCluster.address(1), token, false, progress -> {}));
             assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
         } while (refusal.getMessage().contains("currently has no leader"));
         assertTrue(refusal.getMessage().contains("belongs to node n3"), refusal.getMessage());
         assertEquals(before, impostor.self());
         assertTrue(impostor.serving());
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
     }
 
     @Test
     void aNodeThatMovedIsFoundAtItsNewAddressOnly() throws Exception {
         NodeId id = three.self();
         LoopbackCluster.await(three.close());
-        ClusterSettings old = grounds.settings(data.resolve("n3"), 3);
+        ClusterSettings old = nodes.settings(data.resolve("n3"), 3);
         String host = LoopbackCluster.address(33).host();
-        three = grounds.open(new ClusterSettings(
+        three = nodes.open(new ClusterSettings(
                 old.data(),
                 "n3-moved",
                 new InetSocketAddress(host, LoopbackCluster.PORT),
@@ -95,7 +95,7 @@ final class ReplacingTest {
                 old.tuning(),
                 old.lease()));
         assertEquals(id, three.self());
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
         Peer moved = one.status().peers().stream()
                 .filter(peer -> peer.id().equals(id))
                 .findFirst()
@@ -107,20 +107,20 @@ final class ReplacingTest {
     @Test
     void aLivingNodeIsRemovedByForceOnlyNoticesItAndComesBack() throws Exception {
         NodeId id = three.self();
-        Exception refusal = LoopbackCluster.failure(one.remove(id, false, words -> {}));
+        Exception refusal = LoopbackCluster.failure(one.remove(id, false, progress -> {}));
         assertTrue(refusal.getMessage().contains("is up"), refusal.getMessage());
-        LoopbackCluster.await(one.remove(id, true, words -> {}));
-        grounds.agree(one, two);
-        grounds.until(() -> three.status().notice() == null ? three.status().toString() : "");
+        LoopbackCluster.await(one.remove(id, true, progress -> {}));
+        nodes.agree(one, two);
+        nodes.until(() -> three.status().notice() == null ? three.status().toString() : "");
         assertTrue(
                 three.status().notice().contains("was removed"), three.status().notice());
         assertFalse(three.serving());
         assertEquals(
                 null,
-                LoopbackCluster.failure(
-                        three.join(LoopbackCluster.address(2), LoopbackCluster.invitation(two), false, words -> {})));
+                LoopbackCluster.failure(three.join(
+                        LoopbackCluster.address(2), LoopbackCluster.invitation(two), false, progress -> {})));
         assertNotEquals(id, three.self());
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
     }
 
     @Test
@@ -129,11 +129,11 @@ final class ReplacingTest {
         LoopbackCluster.await(one.close());
         LoopbackCluster.await(two.close());
         LoopbackCluster.await(three.close());
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
         assertFalse(one.serving());
-        two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        grounds.agree(one, two, three);
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        nodes.agree(one, two, three);
         assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
     }
 }

@@ -18,22 +18,22 @@ import org.trestle.cluster.membership.CrashPoint;
  * A node stops at each step of removing another and restarts, and the operator repeats the command. Afterwards every
  * node lists exactly the living members, and the removed node learns of its removal.
  */
-final class RemovingTest {
+final class RemovalIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
     private ClusterNode one;
 
     @BeforeEach
     void start() throws Exception {
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        LoopbackCluster.await(one.initialize(words -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        LoopbackCluster.await(one.initialize(progress -> {}));
     }
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     /** Aborts the procedure once, before its n-th step. */
@@ -65,44 +65,44 @@ final class RemovingTest {
 
     @Test
     void removing() throws Exception {
-        ClusterNode two = grounds.open(grounds.settings(data.resolve("n2"), 2));
+        ClusterNode two = nodes.open(nodes.settings(data.resolve("n2"), 2));
         LoopbackCluster.join(two, one, true);
         List<String> ends = new ArrayList<>();
         for (int step = 0; ; step++) {
-            ClusterNode dead = grounds.open(grounds.settings(data.resolve("dead" + step), 3));
+            ClusterNode dead = nodes.open(nodes.settings(data.resolve("dead" + step), 3));
             LoopbackCluster.join(dead, one, false);
             NodeId id = dead.self();
             LoopbackCluster.await(dead.close());
             LoopbackCluster.await(one.close());
             AbortAtStep ending = new AbortAtStep(step);
-            one = grounds.open(grounds.settings(data.resolve("n1"), 1), ending);
-            grounds.sees(one, id, false);
-            Exception failure = LoopbackCluster.failure(one.remove(id, false, words -> {}));
+            one = nodes.open(nodes.settings(data.resolve("n1"), 1), ending);
+            nodes.sees(one, id, false);
+            Exception failure = LoopbackCluster.failure(one.remove(id, false, progress -> {}));
             if (!ending.happened()) {
                 assertEquals(null, failure);
-                grounds.agree(one, two);
+                nodes.agree(one, two);
                 break;
             }
             ends.add(ending.passed.get(ending.passed.size() - 1));
             LoopbackCluster.await(one.close());
-            one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-            grounds.sees(one, id, false);
-            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, words -> {})), ending::toString);
-            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, words -> {})), "a second time");
+            one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+            nodes.sees(one, id, false);
+            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, progress -> {})), ending::toString);
+            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, progress -> {})), "a second time");
             assertEquals(id, one.removedNodes().get(0).id());
-            grounds.agree(one, two);
-            ClusterNode ghost = grounds.open(grounds.settings(data.resolve("dead" + step), 3));
-            grounds.until(() -> ghost.status().notice() == null ? ghost.status().toString() : "");
+            nodes.agree(one, two);
+            ClusterNode ghost = nodes.open(nodes.settings(data.resolve("dead" + step), 3));
+            nodes.until(() -> ghost.status().notice() == null ? ghost.status().toString() : "");
             assertTrue(
                     ghost.status().notice().contains("was removed"),
                     ghost.status().notice());
             assertTrue(!ghost.serving());
-            grounds.agree(one, two);
+            nodes.agree(one, two);
             LoopbackCluster.await(ghost.close());
         }
         assertEquals(3, ends.size(), ends::toString);
         MembershipException unknown = (MembershipException)
-                LoopbackCluster.failure(one.remove(new NodeId("00000000000000ff"), false, words -> {}));
+                LoopbackCluster.failure(one.remove(new NodeId("00000000000000ff"), false, progress -> {}));
         assertTrue(unknown.getMessage().startsWith("no such node"), unknown.getMessage());
     }
 }

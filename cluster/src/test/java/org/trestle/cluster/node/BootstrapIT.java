@@ -19,7 +19,7 @@ import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.TlsCredential;
 
 /** New nodes that share a node list and a certificate form one cluster, never two. */
-final class GatheringTest {
+final class BootstrapIT {
     private static final List<NodeAddress> ALL =
             Stream.of(1, 2, 3).map(LoopbackCluster::address).toList();
 

@@ -21,29 +21,29 @@ import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.transport.TlsCredential;
 
 /** Tests which joins an invitation permits. A refused node continues unchanged. */
-final class InvitationTest {
+final class InvitationIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
 
     @BeforeEach
     void start() throws Exception {
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        LoopbackCluster.await(one.initialize(words -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        LoopbackCluster.await(one.initialize(progress -> {}));
     }
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     private String refusal(ClusterNode node, NodeAddress member, String token) throws Exception {
         NodeId before = node.self();
-        Exception refusal = LoopbackCluster.failure(node.join(member, token, true, words -> {}));
+        Exception refusal = LoopbackCluster.failure(node.join(member, token, true, progress -> {}));
         assertTrue(refusal instanceof MembershipException, String.valueOf(refusal));
         assertEquals(before, node.self());
         assertTrue(node.serving());
@@ -58,32 +58,32 @@ final class InvitationTest {
         assertTrue(refusal(two, LoopbackCluster.address(1), mistyped).contains("damaged"));
         assertTrue(refusal(two, LoopbackCluster.address(1), " ").contains("needs a token, or a trust bundle"));
         String used = LoopbackCluster.invitation(one);
-        LoopbackCluster.await(two.join(LoopbackCluster.address(1), used, true, words -> {}));
-        ClusterNode three = grounds.open(grounds.settings(data.resolve("n3"), 3));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), used, true, progress -> {}));
+        ClusterNode three = nodes.open(nodes.settings(data.resolve("n3"), 3));
         String words = refusal(three, LoopbackCluster.address(1), used);
         assertTrue(words.contains("was used by node " + two.self()), words);
 
-        ClusterNode other = grounds.open(grounds.settings(data.resolve("n4"), 4));
+        ClusterNode other = nodes.open(nodes.settings(data.resolve("n4"), 4));
         LoopbackCluster.await(other.initialize(progress -> {}));
         String foreign = refusal(three, LoopbackCluster.address(1), LoopbackCluster.invitation(other));
         assertTrue(foreign.contains("a different cluster"), foreign);
         String nobody = refusal(three, LoopbackCluster.address(99), LoopbackCluster.invitation(one));
         assertTrue(nobody.contains("connection refused"), nobody);
-        grounds.agree(one, two);
+        nodes.agree(one, two);
     }
 
     @Test
     void joiningIsIdempotent() throws Exception {
         String token = LoopbackCluster.invitation(one);
-        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, words -> {}));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, progress -> {}));
         NodeId member = two.self();
-        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, words -> {})));
+        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, true, progress -> {})));
         assertEquals(member, two.self());
-        grounds.agree(one, two);
+        nodes.agree(one, two);
         Exception own = LoopbackCluster.failure(
-                one.join(LoopbackCluster.address(2), LoopbackCluster.invitation(two), true, words -> {}));
+                one.join(LoopbackCluster.address(2), LoopbackCluster.invitation(two), true, progress -> {}));
         assertEquals(null, own);
-        grounds.agree(one, two);
+        nodes.agree(one, two);
     }
 
     @Test
@@ -99,11 +99,11 @@ final class InvitationTest {
         LoopbackCluster.put(one, "users", "erin");
         NodeId before = two.self();
         String token = LoopbackCluster.invitation(one);
-        Exception refusal = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, false, words -> {}));
+        Exception refusal = LoopbackCluster.failure(two.join(LoopbackCluster.address(1), token, false, progress -> {}));
         assertTrue(refusal.getMessage().contains("1 of users (dave)"), refusal.getMessage());
         assertEquals(before, two.self());
         assertEquals("dave", LoopbackCluster.text(two, "users", "dave"));
-        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, words -> {}));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), token, true, progress -> {}));
         assertEquals("(none)", LoopbackCluster.text(two, "users", "dave"));
         assertEquals("erin", LoopbackCluster.text(two, "users", "erin"));
     }
@@ -115,15 +115,15 @@ final class InvitationTest {
         LoopbackCluster.await(two.trust(certificate(1)));
         assertTrue(refusal(two, LoopbackCluster.address(1), "").contains("none of this node's certificates"));
         LoopbackCluster.await(two.trust(bundle));
-        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, words -> {}));
-        grounds.agree(one, two);
-        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), "", true, words -> {})));
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, progress -> {}));
+        nodes.agree(one, two);
+        assertEquals(null, LoopbackCluster.failure(two.join(LoopbackCluster.address(1), "", true, progress -> {})));
 
-        ClusterNode three = grounds.open(grounds.settings(data.resolve("n3"), 3));
+        ClusterNode three = nodes.open(nodes.settings(data.resolve("n3"), 3));
         LoopbackCluster.await(three.trust(bundle + certificate(3)));
         String words = refusal(three, LoopbackCluster.address(1), "");
         assertTrue(words.contains("bundle"), words);
-        grounds.agree(one, two);
+        nodes.agree(one, two);
     }
 
     @Test
@@ -135,8 +135,8 @@ final class InvitationTest {
         String bundle = pem(ofOne) + pem(ofTwo);
         LoopbackCluster.await(one.trust(bundle));
         LoopbackCluster.await(two.trust(bundle));
-        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, words -> {}));
-        grounds.agree(one, two);
+        LoopbackCluster.await(two.join(LoopbackCluster.address(1), "", true, progress -> {}));
+        nodes.agree(one, two);
     }
 
     private static TlsCredential services(int number) {

@@ -14,31 +14,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that has lost its cluster keeps everything on its disk when it leaves, even right after a restart. */
-final class SurvivorTest {
+final class SurvivorIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster nodes = new LoopbackCluster();
     private ClusterNode one;
     private ClusterNode two;
     private ClusterNode three;
 
     @BeforeEach
     void start() throws Exception {
-        one = grounds.open(grounds.settings(data.resolve("n1"), 1));
-        two = grounds.open(grounds.settings(data.resolve("n2"), 2));
-        three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        LoopbackCluster.await(one.initialize(words -> {}));
+        one = nodes.open(nodes.settings(data.resolve("n1"), 1));
+        two = nodes.open(nodes.settings(data.resolve("n2"), 2));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        LoopbackCluster.await(one.initialize(progress -> {}));
         LoopbackCluster.join(two, one, true);
         LoopbackCluster.join(three, one, false);
-        grounds.agree(one, two, three);
+        nodes.agree(one, two, three);
         LoopbackCluster.put(one, "users", "carol");
         LoopbackCluster.await(one.tables().awaitAppliedEverywhere());
     }
 
     @AfterEach
     void stop() {
-        grounds.close();
+        nodes.close();
     }
 
     @Test
@@ -46,15 +46,15 @@ final class SurvivorTest {
         LoopbackCluster.await(one.close());
         LoopbackCluster.await(two.close());
         LoopbackCluster.await(three.close());
-        three = grounds.open(grounds.settings(data.resolve("n3"), 3));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
         assertNull(three.tables().get("users", "carol"), "without a quorum nothing is known yet");
         AtomicInteger silenced = new AtomicInteger();
-        Exception refusal = LoopbackCluster.failure(three.evacuate(false, () -> silence(silenced), words -> {}));
+        Exception refusal = LoopbackCluster.failure(three.evacuate(false, () -> silence(silenced), progress -> {}));
         assertTrue(
                 refusal.getMessage().contains("permanently lost, repeat the command with --force"),
                 refusal.getMessage());
         assertEquals(0, silenced.get(), "a refusal changes nothing");
-        assertNull(LoopbackCluster.failure(three.evacuate(true, () -> silence(silenced), words -> {})));
+        assertNull(LoopbackCluster.failure(three.evacuate(true, () -> silence(silenced), progress -> {})));
         assertEquals(1, silenced.get());
         assertTrue(three.serving());
         assertFalse(three.status().clustered());
@@ -64,13 +64,13 @@ final class SurvivorTest {
     @Test
     void aRemovedNodeKeepsWhatItHadWhenItIsToRunAlone() throws Exception {
         LoopbackCluster.await(three.close());
-        grounds.sees(one, three.self(), false);
-        LoopbackCluster.await(one.remove(three.self(), false, words -> {}));
-        three = grounds.open(grounds.settings(data.resolve("n3"), 3));
-        grounds.until(() -> three.status().notice() == null ? three.status().toString() : "");
-        assertNull(LoopbackCluster.failure(three.evacuate(false, words -> {})));
+        nodes.sees(one, three.self(), false);
+        LoopbackCluster.await(one.remove(three.self(), false, progress -> {}));
+        three = nodes.open(nodes.settings(data.resolve("n3"), 3));
+        nodes.until(() -> three.status().notice() == null ? three.status().toString() : "");
+        assertNull(LoopbackCluster.failure(three.evacuate(false, progress -> {})));
         assertEquals("carol", LoopbackCluster.text(three, "users", "carol"));
-        grounds.agree(one, two);
+        nodes.agree(one, two);
     }
 
     private static CompletableFuture<Void> silence(AtomicInteger count) {
