@@ -35,6 +35,12 @@ public record RoomConfig(
         int historyLength) {
     public static final int MAX_HISTORY_MESSAGES = 50;
 
+    /**
+     * The stored value of {@link #allowInvites} that also applies to a members-only room. Older releases store 1 by default and
+     * ignore it in such a room, so 1 must not let its members invite. They read this value as true.
+     */
+    private static final int MEMBERS_MAY_INVITE = 2;
+
     public static final RoomConfig DEFAULT =
             new RoomConfig("", "", "", false, true, false, false, false, true, false, "", 0, 20);
 
@@ -69,7 +75,11 @@ public record RoomConfig(
         out.writeBoolean(membersOnly);
         out.writeBoolean(moderated);
         out.writeBoolean(nonAnonymous);
-        out.writeBoolean(allowInvites);
+        if (allowInvites && membersOnly) {
+            out.writeByte(MEMBERS_MAY_INVITE);
+        } else {
+            out.writeBoolean(allowInvites);
+        }
         out.writeBoolean(allowSubjectChange);
         out.writeUTF(password);
         out.writeInt(maxOccupants);
@@ -77,16 +87,25 @@ public record RoomConfig(
     }
 
     static RoomConfig read(DataInputStream in) throws IOException {
+        String name = in.readUTF();
+        String description = in.readUTF();
+        String language = in.readUTF();
+        boolean persistent = in.readBoolean();
+        boolean listed = in.readBoolean();
+        boolean membersOnly = in.readBoolean();
+        boolean moderated = in.readBoolean();
+        boolean nonAnonymous = in.readBoolean();
+        int invites = in.readUnsignedByte();
         return new RoomConfig(
-                in.readUTF(),
-                in.readUTF(),
-                in.readUTF(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readBoolean(),
-                in.readBoolean(),
+                name,
+                description,
+                language,
+                persistent,
+                listed,
+                membersOnly,
+                moderated,
+                nonAnonymous,
+                membersOnly ? invites == MEMBERS_MAY_INVITE : invites != 0,
                 in.readBoolean(),
                 in.readUTF(),
                 in.readInt(),
