@@ -47,7 +47,10 @@ final class DirectRoutePlanner {
 
     /** Returns the route from a relay to its own ports; empty if it has no public address. */
     static List<DirectRoute> own(RelayPlan plan) {
-        return route(plan.publicAddress(), bound(plan), plan.config().relayPorts(), true);
+        InetAddress advertised = plan.publicAddress();
+        return advertised == null
+                ? List.of()
+                : route(advertised, bound(plan), plan.config().relayPorts(), true);
     }
 
     /**
