@@ -72,6 +72,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>src/dist/lib/edge-init</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/conf/trestle.conf</source>
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>

@@ -85,6 +85,11 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         return current.unsupportedByBoringSsl();
     }
 
+    /** Returns the identity that a client gets if it asks for this host. */
+    public ServerIdentity forHost(String host) {
+        return current.identities().getOrDefault(HostNames.ascii(host), own());
+    }
+
     /** Whether there is an identity for this host. */
     public boolean covers(String host) {
         Map<String, ServerIdentity> all = current.identities();

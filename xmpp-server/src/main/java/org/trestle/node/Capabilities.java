@@ -34,6 +34,8 @@ import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.drain.DrainCommands;
 import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeCommands;
 import org.trestle.node.jitsi.JitsiCommands;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
@@ -95,6 +97,7 @@ final class Capabilities {
             BackupCommands.Parts backup,
             NodeDrain drain,
             SupportCommands.Parts support,
+            EdgeCapability edges,
             SyslogCommands syslog,
             CertificateUsageCommands certificates,
             AcmeControl acme,
@@ -149,6 +152,7 @@ final class Capabilities {
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
                 new BackupCommands(dependencies.backup()),
                 new DrainCommands(dependencies.drain()),
+                dependencies.edges(),
                 dependencies.syslog(),
                 dependencies.hostChecks()));
         all.add(new Doctor(all));
@@ -202,6 +206,7 @@ final class Capabilities {
         all.addAll(ProbeCommands.definitions());
         all.addAll(BackupCommands.definitions());
         all.addAll(DrainCommands.definitions());
+        all.addAll(EdgeCommands.definitions());
         all.addAll(SyslogCommands.definitions());
         all.addAll(Doctor.definitions());
         all.addAll(SupportCommands.definitions());

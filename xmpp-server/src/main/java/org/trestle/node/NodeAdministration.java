@@ -21,6 +21,7 @@ import org.trestle.node.diagnostics.support.NodeInfoCollector;
 import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.CertificateUsageCommands;
 import org.trestle.node.pki.usage.LocalCertificateUses;
@@ -80,15 +81,21 @@ final class NodeAdministration {
         this.access = access;
         this.services = services;
         this.monitoring = monitoring;
-        this.spaces = SpaceServices.of(cluster, timers::now, runtime.random, () -> JoinLinks.originOf(options.node()));
+        this.spaces = SpaceServices.of(
+                cluster,
+                timers::now,
+                runtime.random,
+                () -> services.edges.joinOrigin(JoinLinks.originOf(options.node())));
         SshAccess sshAccess = new SshAccess(cluster.tables());
         SshPortState sshEndpoint = new SshPortState(options.ssh(), config.data());
         capabilities = new ArrayList<>(withCommands(sshAccess, sshEndpoint));
         commands = Capabilities.commands(capabilities);
         new PublicNames(cluster).publish(config.node().publicName(), timers);
-        WebService web = web();
+        WebService.Parts webParts = webParts();
+        WebService web = new WebService(webParts);
         // These serve the commands of the other capabilities, so they start last.
         capabilities.add(new WebCapability(web));
+        capabilities.add(services.edges.tunnels(options, services, webParts));
         capabilities.add(new SharedPortService(new SharedPortService.Dependencies(
                 options,
                 runtime.loops,
@@ -153,6 +160,11 @@ final class NodeAdministration {
                         config.listen().shared(),
                         timers)),
                 support(),
+                services.edges.commands(
+                        new IdentityLoader(
+                                new PkiFileResolver(runtime.files, services.changes::current),
+                                CertificateValidator.of(config)),
+                        services.resolver),
                 new SyslogCommands(monitoring.syslog, services.changes),
                 new CertificateUsageCommands(
                         new ClusterQuery(cluster),
@@ -207,7 +219,7 @@ final class NodeAdministration {
                 timers::now);
     }
 
-    private WebService web() throws ConsoleException {
+    private WebService.Parts webParts() {
         AdminAuthenticator administrators = new AdminAuthenticator(new AdminAuthenticator.Parts(
                 cluster.tables(),
                 cluster::serving,
@@ -218,7 +230,7 @@ final class NodeAdministration {
                 timers::now));
         FailoverHosts otherNodes = new FailoverHosts(services.relays::otherNodes);
         DrainingNodes draining = new DrainingNodes(cluster.tables());
-        return new WebService(new WebService.Parts(
+        return new WebService.Parts(
                 config,
                 options.web(),
                 runtime.loops,
@@ -253,7 +265,7 @@ final class NodeAdministration {
                 otherNodes,
                 new HttpChallengeRoute(services.challenges),
                 runtime.pages,
-                services.gate));
+                services.gate);
     }
 
     private @Nullable String primaryDomain() {

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.edge.EdgeConfig;
 import org.trestle.node.acme.AcmeConfig;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.ConfigFile;
@@ -28,6 +29,7 @@ record NodeOptions(
         ClusterConfig cluster,
         XmppConfig xmpp,
         TurnConfig turn,
+        EdgeConfig edge,
         WebConfig web,
         SshConfig ssh,
         AcmeConfig acme,
@@ -47,6 +49,7 @@ record NodeOptions(
                 ClusterConfig.read(options),
                 XmppConfig.read(options),
                 TurnOptions.read(options),
+                EdgeConfig.read(options),
                 WebConfig.read(options),
                 SshConfig.read(options),
                 AcmeConfig.read(options),

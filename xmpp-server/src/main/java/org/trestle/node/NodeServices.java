@@ -32,7 +32,6 @@ import org.trestle.node.turn.TurnMeters;
 import org.trestle.node.turn.TurnService;
 import org.trestle.node.turn.TurnTables;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
-import org.trestle.node.turn.external.OfferedRelays;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.node.xmpp.XmppController;
 import org.trestle.node.xmpp.XmppService;
@@ -60,6 +59,7 @@ final class NodeServices {
     final SessionQuery sessions;
     final DomainCertificateRenewer domainFiles;
     final AcmeRenewer acme;
+    final NodeEdges edges;
 
     NodeServices(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ShutdownStack started)
             throws IOException, PkiException, ConsoleException {
@@ -103,12 +103,13 @@ final class NodeServices {
         started.add("people", queryExecutor::shutdownNow);
         journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
+        edges = new NodeEdges(config, runtime, keys, turnTables, changes, started);
         xmppSettings = new XmppSettingsFactory(
                 config,
                 options.xmpp(),
                 keys.keys(),
                 access.authorities,
-                new OfferedRelays(relays, externalRelays, timers::now),
+                edges.relays(relays, externalRelays),
                 journal,
                 BufferBudgets.ofNode(runtime.metrics));
         ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());

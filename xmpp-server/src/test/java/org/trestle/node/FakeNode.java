@@ -75,6 +75,7 @@ import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.FakeCertificateUses;
@@ -423,6 +424,11 @@ final class FakeNode implements XmppControl, Membership {
                         account -> accounts.status(account).expiry() != null),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
+                FakeEdges.capability(
+                        cluster(),
+                        new IdentityLoader(
+                                new PkiFileResolver(files, this::state),
+                                new CertificateValidator(ServerTls.Provider.AUTO, host))),
                 syslog,
                 FakeCertificateUses.of(cluster(), new FakeCluster(second)),
                 new FakeAcme(),

@@ -77,6 +77,9 @@ public final class TableCatalog {
             Map.entry("of-room.polls", LIVE_STATE),
             Map.entry("of-room.speaker-stats", LIVE_STATE),
 
+            // Edges. A rollback must not restore an edge that was removed because it was stolen.
+            Map.entry("edges", DURABLE_STATE),
+            Map.entry("edge-names", CONFIGURATION),
             // TURN. A rollback must not make a revoked credential valid again.
             Map.entry("turn-users", CONFIGURATION),
             Map.entry("turn-keys", CONFIGURATION),

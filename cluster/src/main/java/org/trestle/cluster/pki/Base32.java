@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
  * Base32 (RFC 4648 section 6) in lower case and without padding, so that a double click selects the whole text and case
  * does not matter.
  */
-final class Base32 {
+public final class Base32 {
     private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
 
     private Base32() {}
 
-    static String encode(byte[] bytes) {
+    public static String encode(byte[] bytes) {
         StringBuilder text = new StringBuilder();
         int buffer = 0;
         int bits = 0;
@@ -32,7 +32,7 @@ final class Base32 {
     }
 
     /** Returns null if the text has a character outside the alphabet or does not encode whole bytes. */
-    static byte @Nullable [] decode(String text) {
+    public static byte @Nullable [] decode(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int buffer = 0;
         int bits = 0;

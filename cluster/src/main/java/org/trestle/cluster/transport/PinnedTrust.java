@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A trust manager that delegates to a single check. Issuers and validity dates are ignored unless that check verifies
  * them.
  */
-final class PinnedTrust extends X509ExtendedTrustManager {
+public final class PinnedTrust extends X509ExtendedTrustManager {
 
     /** Verifies the peer's certificate chain. */
     interface ChainVerifier {
@@ -27,7 +27,7 @@ final class PinnedTrust extends X509ExtendedTrustManager {
     }
 
     /** Trusts exactly the certificates that {@code trusted} accepts. */
-    static PinnedTrust of(Predicate<X509Certificate> trusted) {
+    public static PinnedTrust of(Predicate<X509Certificate> trusted) {
         return new PinnedTrust(chain -> {
             if (!trusted.test(chain.get(0))) {
                 throw new CertificateException("the certificate is not in the trust bundle");

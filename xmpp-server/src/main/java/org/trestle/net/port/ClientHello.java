@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param serverName the SNI name (RFC 6066 3), or null
  * @param protocols the ALPN protocols (RFC 7301 3.1) in the client's order; empty if it offers none
  */
-record ClientHello(@Nullable String serverName, List<String> protocols) {
+public record ClientHello(@Nullable String serverName, List<String> protocols) {
     /** The first byte of a record that carries a handshake. */
-    static final int HANDSHAKE = 0x16;
+    public static final int HANDSHAKE = 0x16;
 
     /** The maximum size of a ClientHello, in bytes. Browsers need about 2,000. */
     static final int MAX_BYTES = 16_384;
@@ -34,12 +34,12 @@ record ClientHello(@Nullable String serverName, List<String> protocols) {
     /** The maximum length of a DNS name (RFC 1035 2.3.4). Longer names are ignored. */
     private static final int MAX_NAME_CHARS = 253;
 
-    ClientHello {
+    public ClientHello {
         protocols = List.copyOf(protocols);
     }
 
     /** Parses the records at the reader index without consuming them. Returns null if more bytes are needed. */
-    static @Nullable ClientHello read(ByteBuf bytes) {
+    public static @Nullable ClientHello read(ByteBuf bytes) {
         ByteBuf message = Unpooled.buffer(Math.min(MAX_BYTES, bytes.readableBytes()));
         int at = bytes.readerIndex();
         int end = bytes.writerIndex();

@@ -14,7 +14,7 @@ final class SuggestedCommands {
     private static final Pattern SUGGESTED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
 
     /** The command families that only the program {@code trestle} runs. */
-    private static final List<String> WITHOUT_PROGRAM = List.of("node", "space", "call", "bridge");
+    private static final List<String> WITHOUT_PROGRAM = List.of("node", "edge", "space", "call", "bridge");
 
     private final CommandMatcher words;
 

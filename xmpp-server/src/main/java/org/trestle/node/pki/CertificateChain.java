@@ -21,7 +21,7 @@ import org.trestle.net.ServerIdentity;
  * @param certificates the chain, starting with the server's certificate
  * @param incomplete whether the issuer of the last certificate was not supplied, not even as a root
  */
-record CertificateChain(List<X509Certificate> certificates, boolean incomplete) {
+public record CertificateChain(List<X509Certificate> certificates, boolean incomplete) {
 
     /** Builds the chain of {@code leaf} from the given certificates, which may be in any order. */
     static CertificateChain of(X509Certificate leaf, Collection<X509Certificate> given, Instant now) {
@@ -47,7 +47,7 @@ record CertificateChain(List<X509Certificate> certificates, boolean incomplete) 
                 : null;
     }
 
-    static boolean isRoot(X509Certificate certificate) {
+    public static boolean isRoot(X509Certificate certificate) {
         return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 

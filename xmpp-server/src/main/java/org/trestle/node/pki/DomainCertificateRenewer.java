@@ -53,7 +53,7 @@ public final class DomainCertificateRenewer {
     }
 
     /** Parses the identity that the cluster stores for a domain. */
-    static ServerIdentity unpack(HostedDomain.Identity identity, Instant now) throws PkiException {
+    public static ServerIdentity unpack(HostedDomain.Identity identity, Instant now) throws PkiException {
         NamedPem bundle = identity.bundle();
         return IdentityFiles.read(
                 file(identity.key()), file(identity.certificate()), bundle == null ? null : file(bundle), now);

@@ -30,7 +30,7 @@ public record HostedDomain(String name, @Nullable Identity identity) {
             NamedPem key, NamedPem certificate, @Nullable NamedPem bundle) {}
 
     /** Returns the value of the domain's row. */
-    byte[] encode() {
+    public byte[] encode() {
         return FORMAT.write(out -> {
             out.writeBoolean(identity != null);
             if (identity != null) {
@@ -45,7 +45,7 @@ public record HostedDomain(String name, @Nullable Identity identity) {
     }
 
     /** Decodes a row. If a newer version wrote the row, its certificate is ignored. */
-    static HostedDomain decode(String name, byte[] value) {
+    public static HostedDomain decode(String name, byte[] value) {
         try {
             return FORMAT.read(value, in -> new HostedDomain(name, in.readBoolean() ? identity(in) : null));
         } catch (UnreadableException unreadable) {

@@ -260,6 +260,15 @@ public final class NodeRelay {
         return server.adopt(channel, info);
     }
 
+    /** Ends all allocations. The relay keeps running. */
+    public CompletionStage<Void> endAllocations(String why) {
+        return server.onEachRelay(relay -> {
+            List<AllocationView> all = new ArrayList<>();
+            relay.forEach(all::add);
+            all.forEach(allocation -> relay.end(allocation.id(), why));
+        });
+    }
+
     public CompletionStage<Void> stop(String why) {
         placement.watch().stop();
         return server.stop(why);

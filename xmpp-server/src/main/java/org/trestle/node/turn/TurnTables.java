@@ -262,7 +262,7 @@ public final class TurnTables implements AutoCloseable {
     }
 
     /** Calls {@code changed} after each change of a relay, a key or a setting, on the thread that applies the log. */
-    Subscription onChange(Runnable changed) {
+    public Subscription onChange(Runnable changed) {
         List<Subscription> all = List.of(RELAYS, KEYS, GENERATED_KEYS, SETTINGS).stream()
                 .map(table -> tables.watch(table, (before, after) -> changed.run()))
                 .toList();

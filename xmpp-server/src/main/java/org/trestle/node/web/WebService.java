@@ -104,7 +104,7 @@ public final class WebService {
         this.gate = parts.gate();
         this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(new HttpServer.Settings(
-                routes(parts, commandExecutor), tls(parts), web.httpProxies(), HttpLimits.DEFAULT));
+                routes(parts, commandExecutor), tls(parts, parts.keys()), web.httpProxies(), HttpLimits.DEFAULT));
         this.plain = new HttpServer(new HttpServer.Settings(
                 List.of(parts.challenges(), new HttpsRedirectRoute(config.node().webPort())),
                 server::tls,
@@ -116,6 +116,25 @@ public final class WebService {
     /** Returns all routes. The first route that matches a path handles the request. */
     private static List<HttpRoute> routes(Parts parts, WebCommandExecutor commandExecutor) {
         WebConfig web = parts.web();
+        List<HttpRoute> all = new ArrayList<>(guestRoutes(parts));
+        all.addAll(List.of(
+                new HealthRoute(parts.serving(), parts.accepting(), parts.clustered()),
+                new LoginRoute(parts.administrators()),
+                new OpenApiRoute(parts.commands()),
+                new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
+                new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
+                new MetricsRoute(
+                        parts.scraper(),
+                        client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
+                        parts.administrators()),
+                new RelayCheckRoute(parts.relays(), parts.administrators(), web.openRelayCheck()),
+                new PageRoute(parts.pages(), parts.commands(), parts.others())));
+        return all;
+    }
+
+    /** Returns the routes that are also served to the internet through the edges. */
+    static List<HttpRoute> guestRoutes(Parts parts) {
+        WebConfig web = parts.web();
         XmppConfig.Limits limits = parts.limits();
         return List.of(
                 new CrossOrigin(new HostMetaRoute(), web.origins()),
@@ -125,23 +144,11 @@ public final class WebService {
                 new CrossOrigin(
                         new BoshRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
                 parts.challenges(),
-                new HealthRoute(parts.serving(), parts.accepting(), parts.clustered()),
-                new LoginRoute(parts.administrators()),
-                parts.join(),
-                new OpenApiRoute(parts.commands()),
-                new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
-                new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
-                new MetricsRoute(
-                        parts.scraper(),
-                        client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
-                        parts.administrators()),
-                new RelayCheckRoute(parts.relays(), parts.administrators(), web.openRelayCheck()),
-                new PageRoute(parts.pages(), parts.commands(), parts.others()));
+                parts.join());
     }
 
-    private static Supplier<SslContext> tls(Parts parts) throws ConsoleException {
+    static Supplier<SslContext> tls(Parts parts, ServerKeys keys) throws ConsoleException {
         try {
-            ServerKeys keys = parts.keys();
             return new PortTls(
                     keys,
                     parts.config().tlsProvider(),

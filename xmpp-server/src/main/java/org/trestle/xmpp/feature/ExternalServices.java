@@ -44,6 +44,11 @@ public interface ExternalServices {
         return service -> all;
     }
 
+    /** Returns the services for clients that connect through an edge. They cannot reach the addresses of the inner network. */
+    default ExternalServices outside() {
+        return this;
+    }
+
     /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     Subscription onChange(Runnable changed);
 

@@ -3,10 +3,14 @@ package org.trestle.xmpp.feature;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.ComponentNames;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -30,6 +34,15 @@ public record FeatureServices(
         ExternalServices services,
         Timers timers,
         MeterRegistry registry) {
+    /** Returns whether this is the address of a session on this node whose client has connected through an edge. */
+    public boolean isOutside(Jid address) {
+        Binding binding = address instanceof FullJid full
+                ? cluster.directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        Endpoint endpoint = binding == null ? null : endpoints.get(binding.session());
+        return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
+    }
+
     /** Returns the priorities of addresses. The accounts of Jitsi Meet's services count as ordinary accounts here. */
     public PeerPriorities priorities() {
         return new PeerPriorities(

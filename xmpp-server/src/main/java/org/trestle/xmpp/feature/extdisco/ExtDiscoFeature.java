@@ -22,6 +22,15 @@ import org.trestle.xmpp.xml.Element;
 public final class ExtDiscoFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:extdisco:2";
 
+    /** The services for the requesters on one side of the edges. */
+    private record Side(ExternalServices services, ServicesPush push) {
+        static Side of(FeatureContext context, ExternalServices services) {
+            ServicesPush push = new ServicesPush(context, services);
+            context.untilClosed(services.onChange(push::changed));
+            return new Side(services, push);
+        }
+    }
+
     @Override
     public FeatureInfo info() {
         return new FeatureInfo("XEP-0215", "External Service Discovery", "1.0.0");
@@ -29,18 +38,21 @@ public final class ExtDiscoFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        ExternalServices services = context.services().services();
-        ServicesPush push = new ServicesPush(context, services);
-        context.untilClosed(services.onChange(push::changed));
+        Side inside = Side.of(context, context.services().services());
+        Side outside = Side.of(context, context.services().services().outside());
         context.disco(NAMESPACE, Scope.SERVER);
         context.iq(Iq.Type.GET, "services", NAMESPACE, Scope.SERVER, request -> {
             if (allowed(context, request)) {
-                list(services, push, request);
+                boolean isOutside = isOutside(context, request);
+                Side side = isOutside ? outside : inside;
+                // A resumed session may have changed sides.
+                (isOutside ? inside : outside).push().forget(request.iq());
+                list(side.services(), side.push(), request);
             }
         });
         context.iq(Iq.Type.GET, "credentials", NAMESPACE, Scope.SERVER, request -> {
             if (allowed(context, request)) {
-                credentials(services, request);
+                credentials((isOutside(context, request) ? outside : inside).services(), request);
             }
         });
     }
@@ -52,6 +64,11 @@ public final class ExtDiscoFeature implements Feature {
             request.refuse(StanzaError.of(Condition.FORBIDDEN));
         }
         return ours;
+    }
+
+    private static boolean isOutside(FeatureContext context, IqRequest request) {
+        Jid from = request.iq().from();
+        return from != null && context.services().isOutside(from);
     }
 
     private static boolean isAccount(FeatureContext context, Jid from) {

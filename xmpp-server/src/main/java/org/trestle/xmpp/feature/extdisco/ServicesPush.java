@@ -81,6 +81,13 @@ final class ServicesPush {
         }
     }
 
+    /** Stops pushing changes to the sender of this request. */
+    void forget(Iq request) {
+        if (request.from() != null) {
+            subscribers.remove(request.from());
+        }
+    }
+
     /** Thread-safe. */
     void changed() {
         if (pending.compareAndSet(false, true)) {

@@ -44,8 +44,9 @@ public final class Meetings {
     }
 
     /** Returns the media relays and other external services that are advertised to clients. */
-    public ExternalServices services() {
-        return context.services().services();
+    public ExternalServices services(Jid participant) {
+        ExternalServices services = context.services().services();
+        return context.services().isOutside(participant) ? services.outside() : services;
     }
 
     /** Returns the storage with this name. The listener is called on every node when it changes. */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.ExternalServices.Login;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.feature.jitsi.Json;
@@ -12,6 +13,7 @@ import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
@@ -29,15 +31,16 @@ record MetadataJoinRules(RoomMetadataService service, Meetings meetings, JsonDat
                 json.writeFieldName(each.getKey());
                 Json.write(json, each.getValue());
             }
-            services(json, newcomer.jid().bare().toString());
+            services(json, newcomer.jid());
             json.writeEndObject();
         }));
     }
 
-    private void services(JsonGenerator json, String name) throws IOException {
-        var logins = meetings.services().logins(name);
+    private void services(JsonGenerator json, Jid participant) throws IOException {
+        ExternalServices offered = meetings.services(participant);
+        var logins = offered.logins(participant.bare().toString());
         json.writeArrayFieldStart("services");
-        for (Service each : meetings.services().services()) {
+        for (Service each : offered.services()) {
             Login login = each.type().equals("stun") ? null : logins.of(each);
             if (login == null && !each.type().equals("stun")) {
                 continue; // A TURN server is useless without credentials.

@@ -1,0 +1,81 @@
+package org.trestle.edge.forward;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.util.NetUtil;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.PublicPort;
+import org.trestle.net.port.ClientHello;
+import org.trestle.turn.net.RelayServer;
+import org.trestle.turn.net.TurnTls;
+
+/**
+ * The destination of a client connection, which the edge derives from its first bytes.
+ *
+ * @param serverName the SNI name (RFC 6066 3) if it is the cause of a refusal; otherwise empty
+ */
+record ClientRoute(Destination destination, String serverName) {
+    private static final ClientRoute NODE = new ClientRoute(Destination.NODE, "");
+    private static final ClientRoute RELAY = new ClientRoute(Destination.RELAY, "");
+    private static final ClientRoute UNKNOWN = new ClientRoute(Destination.UNKNOWN_PROTOCOL, "");
+    private static final String ALPN_XMPP = "xmpp-client";
+    private static final int BYTE_ORDER_MARK = 0xef;
+
+    enum Destination {
+        NODE,
+        RELAY,
+        UNPUBLISHED_NAME,
+        UNKNOWN_PROTOCOL
+    }
+
+    /** Inspects the bytes without consuming them. Returns null if more bytes are needed. */
+    static @Nullable ClientRoute of(PublicPort port, ByteBuf bytes, Set<String> published, EdgeProfile profile) {
+        if (!bytes.isReadable()) {
+            return null;
+        }
+        int first = bytes.getUnsignedByte(bytes.readerIndex());
+        boolean tls = first == ClientHello.HANDSHAKE;
+        boolean xmpp = "< \t\r\n".indexOf(first) >= 0 || first == BYTE_ORDER_MARK;
+        boolean http = first >= 'A' && first <= 'Z';
+        if (port != PublicPort.HTTPS) {
+            return (port == PublicPort.HTTP ? http : tls || xmpp) ? NODE : UNKNOWN;
+        }
+        if (tls) {
+            ClientHello hello = ClientHello.read(bytes);
+            return hello == null ? null : of(hello, published, profile);
+        }
+        if (xmpp || http) {
+            return NODE;
+        }
+        Boolean turn = RelayServer.beginsLikeTurn(bytes);
+        if (turn == null) {
+            return null;
+        }
+        return turn ? RELAY : UNKNOWN;
+    }
+
+    /** Browsers send no ALPN protocol for TURN, so the relay is also selected by its host name. */
+    private static ClientRoute of(ClientHello hello, Set<String> published, EdgeProfile profile) {
+        List<String> protocols = hello.protocols();
+        if (protocols.contains(TurnTls.ALPN_TURN) || protocols.contains(TurnTls.ALPN_STUN)) {
+            return RELAY;
+        }
+        if (protocols.contains(ALPN_XMPP)) {
+            return NODE; // The name is an XMPP domain, which the node checks.
+        }
+        String name = hello.serverName() == null
+                ? ""
+                : hello.serverName().toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        if (name.isEmpty() || NetUtil.isValidIpV4Address(name) || NetUtil.isValidIpV6Address(name)) {
+            return !protocols.isEmpty() || published.contains(profile.publicHost()) ? NODE : RELAY;
+        }
+        boolean turnName = name.equalsIgnoreCase(profile.turnName());
+        if (published.contains(name)) {
+            return turnName && protocols.isEmpty() ? RELAY : NODE;
+        }
+        return turnName ? RELAY : new ClientRoute(Destination.UNPUBLISHED_NAME, name);
+    }
+}

@@ -1,0 +1,172 @@
+package org.trestle.edge.forward;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Failures;
+import org.trestle.edge.protocol.PublicPort;
+import org.trestle.net.AcceptGuard;
+import org.trestle.net.Admission;
+import org.trestle.net.EventCounters;
+import org.trestle.net.SwitchableListener;
+import org.trestle.net.Transports;
+
+/**
+ * Opens the tunnel port and the public ports of an edge. The public ports are open only while a node accepts clients and the
+ * edge is not draining, because a refused connection is the only signal that makes every client and load balancer try the
+ * next address. Thread-safe.
+ */
+public final class Forwarder {
+    private static final Logger log = LoggerFactory.getLogger(Forwarder.class);
+
+    /** The limits for connections to the tunnel port that have not authenticated yet. A node dials many at once. */
+    private static final int MAX_PENDING_TUNNEL_CONNECTIONS = 10_000;
+
+    private static final int MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS = 2_000;
+
+    private final EventLoopGroup group = Transports.group(1, "edge");
+    private final EventLoop loop = group.next();
+    private final ForwarderJournal journal = new ForwarderJournal();
+    private final ForwarderSettings settings;
+    private final NodeTunnels nodes;
+    private final SwitchableListener tunnelPort;
+    private final Map<PublicPort, SwitchableListener> publicPorts = new EnumMap<>(PublicPort.class);
+    private final Set<PublicPort> failing = EnumSet.noneOf(PublicPort.class);
+    private boolean accepting;
+
+    private Forwarder(ForwarderSettings settings, ClusterGate gate, LocalRelay relay) throws SSLException {
+        this.settings = settings;
+        this.nodes = new NodeTunnels(loop, gate, relay, this::updatePublicPorts);
+        Admission clients =
+                new Admission(settings.maxConnections(), settings.maxPendingPerAddress(), journal.admissions());
+        QueuedDataBudget budget =
+                new QueuedDataBudget(settings.maxQueuedBytes(), () -> journal.count(ForwarderJournal.Outcome.SHED));
+        PendingClient.Dependencies forClients =
+                new PendingClient.Dependencies(settings, clients, nodes, relay, budget, journal);
+        for (PublicPort port : PublicPort.values()) {
+            int number = settings.profile().port(port);
+            if (number != 0) {
+                publicPorts.put(port, listener(new InetSocketAddress(settings.outer(), number), channel -> {
+                    channel.config().setAllowHalfClosure(true);
+                    PendingClient.accept(forClients, channel, port);
+                }));
+            }
+        }
+        ControlLinkHandler.Dependencies forNodes = new ControlLinkHandler.Dependencies(
+                settings.identity().serverContext(),
+                settings.profile(),
+                gate,
+                nodes,
+                relay,
+                journal,
+                () -> journal.report(clients.connections(), relay.state()));
+        Admission tunnels = new Admission(
+                MAX_PENDING_TUNNEL_CONNECTIONS,
+                MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS,
+                new EventCounters<>(Admission.Event.class));
+        this.tunnelPort = listener(settings.tunnel(), channel -> TunnelPortDetector.accept(channel, tunnels, forNodes));
+    }
+
+    /** Opens the tunnel port. The stage fails with the socket's {@link IOException} if that is impossible. */
+    public static CompletionStage<Forwarder> start(ForwarderSettings settings, ClusterGate gate, LocalRelay relay)
+            throws SSLException {
+        Forwarder forwarder = new Forwarder(settings, gate, relay);
+        long tickMillis = settings.profile().timeoutMillis() / NodeTunnels.TICKS_PER_TIMEOUT;
+        forwarder.loop.scheduleWithFixedDelay(forwarder.nodes::tick, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
+        return forwarder
+                .tunnelPort
+                .listen(true)
+                .thenApply(listening -> forwarder)
+                .whenComplete((started, failure) -> {
+                    if (failure != null) {
+                        forwarder.close();
+                    }
+                });
+    }
+
+    private SwitchableListener listener(InetSocketAddress address, Consumer<SocketChannel> accept) {
+        ServerBootstrap bootstrap = new ServerBootstrap()
+                .group(group)
+                .channel(Transports.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel listening) {
+                        listening.pipeline().addLast(new AcceptGuard(journal.admissions()));
+                    }
+                })
+                .childHandler(new ChannelInitializer<SocketChannel>() {
+                    @Override
+                    protected void initChannel(SocketChannel channel) {
+                        accept.accept(channel);
+                    }
+                });
+        return new SwitchableListener(bootstrap, address);
+    }
+
+    /** Also runs on every tick, which retries a port that could not be opened. */
+    private void updatePublicPorts() {
+        boolean wanted = nodes.acceptsClients();
+        if (wanted == accepting && failing.isEmpty()) {
+            return;
+        }
+        if (wanted != accepting) {
+            accepting = wanted;
+            if (wanted) {
+                log.info("accepting clients on {}", NetUtil.toAddressString(settings.outer()));
+            } else {
+                log.warn(
+                        "refusing new clients: {}",
+                        nodes.policy().draining() ? "this edge is draining" : "no connected node accepts clients");
+            }
+        }
+        publicPorts.forEach((port, listener) -> listener.listen(wanted).whenComplete((done, failure) -> {
+            if (failure == null) {
+                failing.remove(port);
+            } else if (failing.add(port)) {
+                log.error(
+                        "cannot listen on port {} (trestle.edge.{}): {}; will retry",
+                        listener.address().getPort(),
+                        port.label(),
+                        Failures.describe(failure));
+            }
+        }));
+    }
+
+    /** Closes all ports, and resets the clients so that they resume through another edge at once. */
+    public CompletionStage<Void> close() {
+        CompletableFuture<Void> closed = new CompletableFuture<>();
+        if (!group.isShuttingDown()) {
+            loop.execute(() -> {
+                publicPorts.values().forEach(SwitchableListener::close);
+                tunnelPort.close();
+                accepting = false;
+                nodes.close();
+                group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
+            });
+        }
+        group.terminationFuture().addListener(terminated -> closed.complete(null));
+        return closed;
+    }
+}

@@ -1,0 +1,101 @@
+package org.trestle.edge.forward;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.PublicPort;
+import org.trestle.net.Admission;
+import org.trestle.net.EventCounters;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** Counts and logs what happens to connections. Confined to the event loop. */
+final class ForwarderJournal {
+    private static final Logger log = LoggerFactory.getLogger(ForwarderJournal.class);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
+
+    /** The outcomes of client connections. */
+    enum Outcome {
+        FORWARDED,
+        PASSED_TO_RELAY,
+        UNKNOWN_PROTOCOL,
+        UNPUBLISHED_NAME,
+        INVALID_PROXY_HEADER,
+        TIMED_OUT,
+        NO_NODE,
+        NO_RELAY,
+        /** The connection was reset because too much data was waiting for slow receivers. */
+        SHED
+    }
+
+    private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
+    private final EventCounters<Admission.Event> admissions = new EventCounters<>(Admission.Event.class);
+    private final ActivityLog arrivals = new ActivityLog();
+    private final ActivityLog unpublished = new ActivityLog();
+    private final ActivityLog tunnelRefusals = new ActivityLog();
+
+    /** When each message format was last logged. Anyone can cause these messages, so they are rate limited. */
+    private final Map<String, Long> loggedNanos = new HashMap<>();
+
+    EventCounters<Admission.Event> admissions() {
+        return admissions;
+    }
+
+    void count(Outcome outcome) {
+        outcomes.merge(outcome, 1L, Long::sum);
+    }
+
+    void arrived(PublicPort port, InetAddress client) {
+        arrivals.record(port.label(), client);
+    }
+
+    void unpublishedName(String name, InetAddress client) {
+        String shown = TerminalEscaper.of(name);
+        unpublished.record(shown, client);
+        if (isDue("unpublished")) {
+            log.warn(
+                    "refused a client: peer={} asked for the name {}, which is not published (\"trestle edge publish\")",
+                    NetUtil.toAddressString(client),
+                    shown);
+        }
+    }
+
+    /** @param cause one of a fixed set of texts */
+    void tunnelRefused(String cause, InetAddress peer) {
+        tunnelRefusals.record(cause, peer);
+        if (isDue(cause)) {
+            log.warn("refused a connection to the tunnel port: peer={}: {}", NetUtil.toAddressString(peer), cause);
+        }
+    }
+
+    private boolean isDue(String kind) {
+        long now = System.nanoTime();
+        Long last = loggedNanos.get(kind);
+        if (last != null && now - last < LOG_INTERVAL.toNanos()) {
+            return false;
+        }
+        loggedNanos.put(kind, now);
+        return true;
+    }
+
+    EdgeReport report(int connections, EdgeReport.RelayState relay) {
+        Map<String, Long> counters = new TreeMap<>();
+        outcomes.forEach((outcome, count) -> counters.put(label(outcome), count));
+        for (Admission.Event event : Admission.Event.values()) {
+            counters.put(label(event), admissions.total(event));
+        }
+        counters.put("open", (long) connections);
+        return new EdgeReport(arrivals.recent(), unpublished.recent(), tunnelRefusals.recent(), counters, relay);
+    }
+
+    private static String label(Enum<?> event) {
+        return event.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

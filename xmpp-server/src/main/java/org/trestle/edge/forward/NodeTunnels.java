@@ -1,0 +1,222 @@
+package org.trestle.edge.forward;
+
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.util.NetUtil;
+import io.netty.util.concurrent.Future;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.edge.protocol.ControlMessage;
+import org.trestle.edge.protocol.EdgePolicy;
+import org.trestle.edge.protocol.PublicPort;
+import org.trestle.edge.protocol.TunnelTicket;
+
+/** Tracks the connected nodes, the policy that they have sent, and the tickets that wait for them. Confined to the event loop. */
+final class NodeTunnels {
+    /** The number of ticks after which a silent node is lost. */
+    static final int TICKS_PER_TIMEOUT = 12;
+
+    private static final Logger log = LoggerFactory.getLogger(NodeTunnels.class);
+
+    /** A cluster has far fewer nodes, but a restarted node is listed twice until its previous run has timed out. */
+    private static final int MAX_NODES = 64;
+
+    private final EventLoop loop;
+    private final ClusterGate gate;
+    private final LocalRelay relay;
+    private final Runnable onChange;
+    private final SecureRandom random = new SecureRandom();
+    private final Map<String, NodeTunnel> byInstance = new HashMap<>();
+    private final Map<TunnelTicket, Waiting> tickets = new HashMap<>();
+    private EdgePolicy policy = EdgePolicy.NONE;
+
+    /** The certificate of the cluster that sent {@link #policy}; null if there is no policy. */
+    private @Nullable String policyOwner;
+
+    private record Waiting(NodeTunnel node, PendingClient client, Future<?> expiry) {}
+
+    /** @param onChange called when {@link #acceptsClients} may have changed */
+    NodeTunnels(EventLoop loop, ClusterGate gate, LocalRelay relay, Runnable onChange) {
+        this.loop = loop;
+        this.gate = gate;
+        this.relay = relay;
+        this.onChange = onChange;
+    }
+
+    EdgePolicy policy() {
+        return policy;
+    }
+
+    boolean acceptsClients() {
+        return !policy.draining() && servingMembers().findAny().isPresent();
+    }
+
+    /** Returns whether the node has the cluster's key but is not a member of the cluster that this edge serves. */
+    boolean isForeign(NodeTunnel node) {
+        return policyOwner != null && !policy.members().contains(node.id());
+    }
+
+    private Stream<NodeTunnel> servingMembers() {
+        return byInstance.values().stream()
+                .filter(node -> node.isAccepting() && policy.members().contains(node.id()));
+    }
+
+    /** Registers an authenticated control link. Returns null if too many nodes are connected. */
+    @Nullable
+    NodeTunnel connect(ControlMessage.Hello hello, String fingerprint, Channel link, InetAddress address) {
+        dropUnpinnedCluster();
+        if (byInstance.size() >= MAX_NODES && !byInstance.containsKey(hello.instance())) {
+            return null;
+        }
+        NodeTunnel node = byInstance.computeIfAbsent(
+                hello.instance(), instance -> new NodeTunnel(hello.id(), hello.name(), fingerprint));
+        node.attach(link);
+        log.info("node {} has connected from {}", node.name(), NetUtil.toAddressString(address));
+        return node;
+    }
+
+    void disconnected(NodeTunnel node, Channel link) {
+        if (!node.detach(link)) {
+            return;
+        }
+        log.info("the control link of node {} has closed", node.name());
+        // If the node sent an outdated policy, it can no longer correct it.
+        servingMembers().findFirst().ifPresent(other -> {
+            EdgePolicy current = other.policy();
+            if (current != null) {
+                configure(other, current);
+            }
+        });
+        List.copyOf(tickets.keySet()).forEach(ticket -> retryElsewhere(node, ticket));
+        onChange.run();
+    }
+
+    void heartbeat(NodeTunnel node, boolean accepting) {
+        node.heartbeat(accepting);
+        EdgePolicy offered = node.policy();
+        if (accepting && offered != null && isForeign(node)) {
+            configure(node, offered);
+        }
+        onChange.run();
+    }
+
+    /**
+     * Applies the latest policy. Each node sends every change, so the edge converges on the current one.
+     *
+     * <p>A node that has left the cluster, and a cluster that was restored from a backup, still have the key. They replace the
+     * current cluster only if none of its nodes serves, or if they have more members, so clients are never split between the two.
+     */
+    void configure(NodeTunnel node, EdgePolicy received) {
+        node.policy(received);
+        if (isForeign(node)
+                && servingMembers().findAny().isPresent()
+                && received.members().size() <= policy.members().size()) {
+            return;
+        }
+        policy = received;
+        policyOwner = node.fingerprint();
+        relay.configure(received);
+        onChange.run();
+    }
+
+    /** Discards everything that belongs to the cluster. */
+    void revoke(String reason) {
+        log.warn("{}; closing all connections and ending all allocations", reason);
+        List<NodeTunnel> nodes = List.copyOf(byInstance.values());
+        byInstance.clear();
+        nodes.forEach(NodeTunnel::close);
+        policy = EdgePolicy.NONE;
+        policyOwner = null;
+        relay.configure(policy);
+        relay.endAllocations();
+        onChange.run();
+    }
+
+    private void dropUnpinnedCluster() {
+        if ((policyOwner != null && !gate.isPinned(policyOwner))
+                || byInstance.values().stream().anyMatch(node -> !gate.isPinned(node.fingerprint()))) {
+            revoke("the enrollment of this edge was reset");
+        }
+    }
+
+    void tick() {
+        dropUnpinnedCluster();
+        for (String instance : List.copyOf(byInstance.keySet())) {
+            NodeTunnel node = byInstance.get(instance);
+            if (node != null && node.tick() > TICKS_PER_TIMEOUT) {
+                log.warn("node {} sends no heartbeats; resetting its {} clients", node.name(), node.clients());
+                byInstance.remove(instance);
+                node.close();
+            }
+        }
+        onChange.run();
+    }
+
+    /**
+     * Returns the node for a client, or null if there is none. HTTP clients are hashed by their address alone, because all
+     * connections of a BOSH session must reach the same node. A node whose heartbeat is overdue is the last choice.
+     */
+    @Nullable
+    NodeTunnel choose(InetSocketAddress client, PublicPort port, Set<NodeTunnel> excluded) {
+        long hash = ((long) Arrays.hashCode(client.getAddress().getAddress()) << Short.SIZE)
+                + (port == PublicPort.CLIENT ? client.getPort() : 0);
+        return servingMembers()
+                .filter(node -> node.isWritable() && !excluded.contains(node))
+                .max(Comparator.comparing((NodeTunnel node) -> node.silentTicks() <= TICKS_PER_TIMEOUT / 2)
+                        .thenComparingLong(node -> node.score(hash)))
+                .orElse(null);
+    }
+
+    /** Asks a node to dial a data connection. If it does not do so in time, the client tries the next node. */
+    void request(
+            NodeTunnel node,
+            PendingClient waiting,
+            PublicPort port,
+            InetSocketAddress client,
+            InetSocketAddress server) {
+        TunnelTicket ticket = TunnelTicket.create(random);
+        Future<?> expiry = loop.schedule(
+                () -> retryElsewhere(node, ticket), TunnelTicket.LIFETIME.toMillis(), TimeUnit.MILLISECONDS);
+        tickets.put(ticket, new Waiting(node, waiting, expiry));
+        node.send(new ControlMessage.Open(ticket, port, client, server));
+    }
+
+    /** Cancels a ticket if it was issued to this node, and offers its client to the next node. */
+    void retryElsewhere(NodeTunnel node, TunnelTicket ticket) {
+        Waiting waiting = tickets.get(ticket);
+        if (waiting != null && waiting.node().equals(node)) {
+            tickets.remove(ticket);
+            waiting.expiry().cancel(false);
+            waiting.client().requestNode();
+        }
+    }
+
+    /** Connects a data connection to its client. Returns false if the ticket is unknown, used or expired. */
+    boolean redeem(TunnelTicket ticket, SocketChannel data) {
+        Waiting waiting = tickets.remove(ticket);
+        if (waiting == null) {
+            return false;
+        }
+        waiting.expiry().cancel(false);
+        waiting.client().forward(waiting.node(), data);
+        return true;
+    }
+
+    void close() {
+        List.copyOf(byInstance.values()).forEach(NodeTunnel::close);
+        byInstance.clear();
+    }
+}

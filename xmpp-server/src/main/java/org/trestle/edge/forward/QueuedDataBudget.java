@@ -1,0 +1,48 @@
+package org.trestle.edge.forward;
+
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Limits the memory for data that receivers have not read yet. At the limit, the pair that has been stalled longest is reset.
+ * Confined to the event loop.
+ */
+final class QueuedDataBudget {
+    private final long maxBuffers;
+    private final Runnable onShed;
+
+    /** The number of queued buffers of each stalled direction, in the order in which they stalled. */
+    private final Map<ForwardingHandler, Integer> stalled = new LinkedHashMap<>();
+
+    private long buffers;
+
+    QueuedDataBudget(long maxBytes, Runnable onShed) {
+        this.maxBuffers = Math.max(1, maxBytes / ForwardingHandler.BUFFER_BYTES);
+        this.onShed = onShed;
+    }
+
+    void charge(ForwardingHandler direction) {
+        stalled.merge(direction, 1, Integer::sum);
+        buffers++;
+        while (buffers > maxBuffers) {
+            Iterator<Map.Entry<ForwardingHandler, Integer>> entries =
+                    stalled.entrySet().iterator();
+            Map.Entry<ForwardingHandler, Integer> oldest = entries.next();
+            ForwardingHandler shed = oldest.getKey();
+            buffers -= oldest.getValue();
+            entries.remove();
+            onShed.run();
+            shed.abort();
+        }
+    }
+
+    /** Releases one buffer. Returns whether it was the last one of this direction. */
+    boolean release(ForwardingHandler direction) {
+        if (!stalled.containsKey(direction)) {
+            return false;
+        }
+        buffers--;
+        return stalled.computeIfPresent(direction, (key, count) -> count == 1 ? null : count - 1) == null;
+    }
+}

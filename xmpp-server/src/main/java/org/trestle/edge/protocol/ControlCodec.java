@@ -1,0 +1,211 @@
+package org.trestle.edge.protocol;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufInputStream;
+import io.netty.buffer.ByteBufOutputStream;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageCodec;
+import io.netty.handler.codec.CorruptedFrameException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.edge.protocol.ControlMessage.Configure;
+import org.trestle.edge.protocol.ControlMessage.Decline;
+import org.trestle.edge.protocol.ControlMessage.Enroll;
+import org.trestle.edge.protocol.ControlMessage.Heartbeat;
+import org.trestle.edge.protocol.ControlMessage.HeartbeatReply;
+import org.trestle.edge.protocol.ControlMessage.Hello;
+import org.trestle.edge.protocol.ControlMessage.Open;
+import org.trestle.edge.protocol.ControlMessage.Refused;
+import org.trestle.edge.protocol.ControlMessage.Revoke;
+import org.trestle.edge.protocol.ControlMessage.Status;
+import org.trestle.edge.protocol.ControlMessage.StatusRequest;
+import org.trestle.edge.protocol.ControlMessage.Welcome;
+
+/**
+ * Encodes control messages as frames: a length in four bytes, a type in one byte, and the fields. Unknown types and
+ * additional bytes at the end of a frame are ignored, so edges and nodes can be upgraded in any order. Invalid input causes a
+ * {@link CorruptedFrameException}.
+ */
+public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
+    /** The maximum frame from a peer that has not authenticated. */
+    public static final int MAX_GREETING_BYTES = 1024;
+
+    /** The maximum frame from an edge. */
+    public static final int MAX_EDGE_FRAME_BYTES = 64 * 1024;
+
+    /** The maximum frame from a node, which allows for a policy with 250,000 revocations. */
+    public static final int MAX_NODE_FRAME_BYTES = 8 * 1024 * 1024;
+
+    private static final int ENROLL = 1;
+    private static final int HELLO = 2;
+    private static final int WELCOME = 3;
+    private static final int REFUSED = 4;
+    private static final int HEARTBEAT = 5;
+    private static final int HEARTBEAT_REPLY = 6;
+    private static final int CONFIGURE = 7;
+    private static final int OPEN = 8;
+    private static final int DECLINE = 9;
+    private static final int STATUS_REQUEST = 10;
+    private static final int STATUS = 11;
+    private static final int REVOKE = 12;
+
+    private int maxFrameBytes;
+
+    public ControlCodec(int maxFrameBytes) {
+        super(ControlMessage.class);
+        this.maxFrameBytes = maxFrameBytes;
+    }
+
+    /** Changes the limit for received frames. */
+    public void allow(int bytes) {
+        maxFrameBytes = bytes;
+    }
+
+    @Override
+    protected void encode(ChannelHandlerContext context, ControlMessage message, ByteBuf frame) throws IOException {
+        int start = frame.writerIndex();
+        frame.writeInt(0);
+        try (DataOutputStream out = new DataOutputStream(new ByteBufOutputStream(frame))) {
+            write(out, message);
+        }
+        frame.setInt(start, frame.writerIndex() - start - Integer.BYTES);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf bytes, List<Object> messages) {
+        if (bytes.readableBytes() < Integer.BYTES) {
+            return;
+        }
+        int length = bytes.getInt(bytes.readerIndex());
+        if (length < 1 || length > maxFrameBytes) {
+            bytes.skipBytes(bytes.readableBytes());
+            throw new CorruptedFrameException("a frame has " + length + " bytes; the limit is " + maxFrameBytes);
+        }
+        if (bytes.readableBytes() - Integer.BYTES < length) {
+            return;
+        }
+        try (DataInputStream in = new DataInputStream(
+                new ByteBufInputStream(bytes.skipBytes(Integer.BYTES).readSlice(length)))) {
+            ControlMessage message = read(in);
+            if (message != null) {
+                messages.add(message);
+            }
+        } catch (IOException | IllegalArgumentException invalid) {
+            throw new CorruptedFrameException("a frame is invalid: " + invalid, invalid);
+        }
+    }
+
+    private static void write(DataOutputStream out, ControlMessage message) throws IOException {
+        if (message instanceof Enroll enroll) {
+            out.writeByte(ENROLL);
+            out.writeInt(enroll.version());
+            out.writeUTF(enroll.secret());
+        } else if (message instanceof Hello hello) {
+            out.writeByte(HELLO);
+            out.writeInt(hello.version());
+            out.writeUTF(hello.id());
+            out.writeUTF(hello.instance());
+            out.writeUTF(hello.name());
+        } else if (message instanceof Welcome welcome) {
+            out.writeByte(WELCOME);
+            write(out, welcome.profile());
+        } else if (message instanceof Refused refused) {
+            out.writeByte(REFUSED);
+            out.writeUTF(refused.reason());
+        } else if (message instanceof Heartbeat heartbeat) {
+            out.writeByte(HEARTBEAT);
+            out.writeLong(heartbeat.stamp());
+            out.writeBoolean(heartbeat.accepting());
+        } else if (message instanceof HeartbeatReply reply) {
+            out.writeByte(HEARTBEAT_REPLY);
+            out.writeLong(reply.stamp());
+            out.writeLong(reply.clockMillis());
+            out.writeBoolean(reply.relaying());
+            out.writeBoolean(reply.foreign());
+        } else if (message instanceof Configure configure) {
+            out.writeByte(CONFIGURE);
+            PolicyFormat.write(out, configure.policy());
+        } else if (message instanceof Open open) {
+            out.writeByte(OPEN);
+            write(out, open.ticket());
+            out.writeUTF(open.port().name());
+            WireFields.socket(out, open.client());
+            WireFields.socket(out, open.server());
+        } else if (message instanceof Decline decline) {
+            out.writeByte(DECLINE);
+            write(out, decline.ticket());
+        } else if (message instanceof StatusRequest) {
+            out.writeByte(STATUS_REQUEST);
+        } else if (message instanceof Status status) {
+            out.writeByte(STATUS);
+            ReportFormat.write(out, status.report());
+        } else if (message instanceof Revoke) {
+            out.writeByte(REVOKE);
+        } else {
+            throw new IllegalStateException("no encoding for " + message);
+        }
+    }
+
+    private static @Nullable ControlMessage read(DataInputStream in) throws IOException {
+        return switch (in.readUnsignedByte()) {
+            case ENROLL -> new Enroll(in.readInt(), in.readUTF());
+            case HELLO -> new Hello(in.readInt(), WireFields.text(in), WireFields.text(in), WireFields.text(in));
+            case WELCOME -> new Welcome(profile(in));
+            case REFUSED -> new Refused(WireFields.text(in));
+            case HEARTBEAT -> new Heartbeat(in.readLong(), in.readBoolean());
+            case HEARTBEAT_REPLY ->
+                new HeartbeatReply(in.readLong(), in.readLong(), in.readBoolean(), in.readBoolean());
+            case CONFIGURE -> new Configure(PolicyFormat.read(in));
+            case OPEN ->
+                new Open(
+                        ticket(in),
+                        PublicPort.valueOf(WireFields.text(in)),
+                        WireFields.socket(in),
+                        WireFields.socket(in));
+            case DECLINE -> new Decline(ticket(in));
+            case STATUS_REQUEST -> new StatusRequest();
+            case STATUS -> new Status(ReportFormat.read(in));
+            case REVOKE -> new Revoke();
+            default -> null;
+        };
+    }
+
+    private static void write(DataOutputStream out, TunnelTicket ticket) throws IOException {
+        out.writeLong(ticket.high());
+        out.writeLong(ticket.low());
+    }
+
+    private static TunnelTicket ticket(DataInputStream in) throws IOException {
+        return new TunnelTicket(in.readLong(), in.readLong());
+    }
+
+    private static void write(DataOutputStream out, EdgeProfile profile) throws IOException {
+        WireFields.address(out, profile.publicAddress());
+        out.writeShort(profile.httpsPort());
+        out.writeShort(profile.clientPort());
+        out.writeShort(profile.httpPort());
+        out.writeShort(profile.turnPort());
+        out.writeShort(profile.turnTlsPort());
+        out.writeUTF(profile.turnName());
+        out.writeShort(profile.firstRelayPort());
+        out.writeShort(profile.lastRelayPort());
+        out.writeInt(profile.timeoutMillis());
+    }
+
+    private static EdgeProfile profile(DataInputStream in) throws IOException {
+        return new EdgeProfile(
+                WireFields.address(in),
+                in.readUnsignedShort(),
+                in.readUnsignedShort(),
+                in.readUnsignedShort(),
+                in.readUnsignedShort(),
+                in.readUnsignedShort(),
+                in.readUTF(),
+                in.readUnsignedShort(),
+                in.readUnsignedShort(),
+                in.readInt());
+    }
+}

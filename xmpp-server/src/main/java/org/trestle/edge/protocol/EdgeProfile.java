@@ -1,0 +1,51 @@
+package org.trestle.edge.protocol;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.time.Duration;
+import org.trestle.node.config.HostName;
+
+/**
+ * The configuration of an edge, as far as the nodes need it. A port is 0 if it is disabled.
+ *
+ * @param publicAddress the address at which outside clients reach the edge
+ * @param turnName the host name for TURN over TLS; empty if there is none
+ * @param timeoutMillis the time after which both ends consider a silent control link lost
+ */
+public record EdgeProfile(
+        InetAddress publicAddress,
+        int httpsPort,
+        int clientPort,
+        int httpPort,
+        int turnPort,
+        int turnTlsPort,
+        String turnName,
+        int firstRelayPort,
+        int lastRelayPort,
+        int timeoutMillis) {
+    /** The bounds of the timeout. */
+    public static final Duration MIN_TIMEOUT = Duration.ofMillis(300);
+
+    public static final Duration MAX_TIMEOUT = Duration.ofMinutes(5);
+
+    public EdgeProfile {
+        if (!turnName.isEmpty() && HostName.problem(turnName) != null) {
+            throw new IllegalArgumentException("the TURN name is not a host name");
+        }
+        if (timeoutMillis < MIN_TIMEOUT.toMillis() || timeoutMillis > MAX_TIMEOUT.toMillis()) {
+            throw new IllegalArgumentException("the timeout of " + timeoutMillis + " ms is out of range");
+        }
+    }
+
+    public int port(PublicPort port) {
+        return switch (port) {
+            case HTTPS -> httpsPort;
+            case CLIENT -> clientPort;
+            case HTTP -> httpPort;
+        };
+    }
+
+    public String publicHost() {
+        return NetUtil.toAddressString(publicAddress);
+    }
+}

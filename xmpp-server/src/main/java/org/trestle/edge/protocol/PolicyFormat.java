@@ -1,0 +1,57 @@
+package org.trestle.edge.protocol;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.Revocation;
+import org.trestle.turn.credentials.SharedKey;
+
+/** The encoding of an {@link EdgePolicy}. */
+final class PolicyFormat {
+    /** The size of the frame is the effective limit. */
+    private static final int MAX_ELEMENTS = Integer.MAX_VALUE;
+
+    private PolicyFormat() {}
+
+    /** Writes the policy. Of a key's dates, only the fact that it is retired is sent. */
+    static void write(DataOutputStream out, EdgePolicy policy) throws IOException {
+        WireFields.list(out, policy.members(), out::writeUTF);
+        out.writeBoolean(policy.draining());
+        WireFields.list(out, policy.names(), out::writeUTF);
+        CredentialSnapshot credentials = policy.credentials();
+        WireFields.list(out, credentials.keys(), key -> {
+            out.writeInt(key.epoch());
+            out.writeUTF(key.secret());
+            out.writeBoolean(key.valid());
+        });
+        WireFields.list(out, credentials.revoked().entrySet(), revoked -> {
+            out.writeUTF(revoked.getKey());
+            out.writeLong(revoked.getValue().generation());
+            out.writeInt(revoked.getValue().upToEpoch());
+        });
+        out.writeBoolean(credentials.timeLimited());
+    }
+
+    static EdgePolicy read(DataInputStream in) throws IOException {
+        return new EdgePolicy(
+                Set.copyOf(WireFields.list(in, MAX_ELEMENTS, () -> WireFields.text(in))),
+                in.readBoolean(),
+                Set.copyOf(WireFields.list(in, MAX_ELEMENTS, () -> WireFields.text(in))),
+                new CredentialSnapshot(
+                        Map.of(),
+                        WireFields.list(
+                                in,
+                                MAX_ELEMENTS,
+                                () -> new SharedKey(
+                                        in.readInt(),
+                                        in.readUTF(),
+                                        Instant.EPOCH,
+                                        in.readBoolean() ? null : Instant.EPOCH)),
+                        WireFields.map(in, MAX_ELEMENTS, () -> new Revocation(in.readLong(), in.readInt())),
+                        in.readBoolean()));
+    }
+}

@@ -1,0 +1,18 @@
+package org.trestle.edge.protocol;
+
+import java.util.Locale;
+
+/** The ports of an edge whose connections are forwarded to the nodes. */
+public enum PublicPort {
+    /** HTTPS and XMPP, normally on port 443. The edge's TURN relay shares this port. */
+    HTTPS,
+    /** XMPP with STARTTLS or direct TLS, normally on port 5222. */
+    CLIENT,
+    /** Redirects and ACME challenges, normally on port 80. */
+    HTTP;
+
+    /** Returns the name in reports, which is also the name of the option below {@code trestle.edge}. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

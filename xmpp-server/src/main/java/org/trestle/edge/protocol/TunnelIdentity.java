@@ -1,0 +1,92 @@
+package org.trestle.edge.protocol;
+
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.time.Instant;
+import java.util.List;
+import javax.net.ssl.SSLException;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.cluster.transport.PinnedTrust;
+import org.trestle.node.pki.CertificateSubject;
+import org.trestle.node.pki.Certificates;
+
+/**
+ * The key and self-signed certificate of one end of a control link. Each end pins the fingerprint of the other, so names,
+ * issuers and validity periods are irrelevant, and a wrong clock cannot break the link.
+ */
+public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
+    public static TunnelIdentity create(String name, SecureRandom random) {
+        Certificates.KeyAndCertificate made =
+                Certificates.selfSigned(CertificateSubject.of(List.of(name)), Instant.now(), random);
+        return new TunnelIdentity(made.key(), made.certificate());
+    }
+
+    public static TunnelIdentity read(DataInputStream in) throws IOException {
+        try {
+            PrivateKey key =
+                    KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(ByteFormat.bytes(in)));
+            return new TunnelIdentity(key, (X509Certificate) CertificateFactory.getInstance("X.509")
+                    .generateCertificate(new ByteArrayInputStream(ByteFormat.bytes(in))));
+        } catch (GeneralSecurityException damaged) {
+            throw new IOException("invalid key or certificate: " + damaged.getMessage(), damaged);
+        }
+    }
+
+    public void write(DataOutputStream out) throws IOException {
+        try {
+            ByteFormat.bytes(out, key.getEncoded());
+            ByteFormat.bytes(out, certificate.getEncoded());
+        } catch (GeneralSecurityException impossible) {
+            throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
+        }
+    }
+
+    public String fingerprint() {
+        return CertificateFingerprint.of(certificate);
+    }
+
+    /**
+     * Returns the edge's TLS context. The handshake only proves that the node holds the key of its certificate. The edge compares
+     * the fingerprint when the first message arrives, so that it can enroll a new cluster and state the cause of a refusal.
+     */
+    public SslContext serverContext() throws SSLException {
+        return SslContextBuilder.forServer(key, certificate)
+                .sslProvider(SslProvider.JDK)
+                .protocols("TLSv1.3")
+                .clientAuth(ClientAuth.REQUIRE)
+                .trustManager(PinnedTrust.of(presented -> true))
+                .sessionCacheSize(1)
+                .build();
+    }
+
+    /** Returns a node's TLS context, which accepts only the edge with this fingerprint. */
+    public SslContext clientContext(String edgeFingerprint) throws SSLException {
+        return SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .protocols("TLSv1.3")
+                .keyManager(key, certificate)
+                .endpointIdentificationAlgorithm(null)
+                .trustManager(PinnedTrust.of(
+                        presented -> CertificateFingerprint.of(presented).equals(edgeFingerprint)))
+                .build();
+    }
+
+    @Override
+    public String toString() {
+        return "TunnelIdentity[" + fingerprint() + "]";
+    }
+}

@@ -1,0 +1,140 @@
+package org.trestle.node;
+
+import com.typesafe.config.ConfigUtil;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Map;
+import org.trestle.edge.EdgeAddresses;
+import org.trestle.edge.EdgeConfig;
+import org.trestle.edge.EdgeDirectory;
+import org.trestle.edge.protocol.EnrollmentToken;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.RelayPlan;
+
+/** Implements {@code trestle edge init}: it creates the configuration file and the key of an edge, and issues its token. */
+final class EdgeInitializer {
+    /** The configuration option that each command-line option sets. */
+    static final Map<String, String> OPTIONS = Map.of(
+            "--inner", "edge.inner",
+            "--outer", "edge.outer",
+            "--public-address", "edge.public-address",
+            "--turn-name", "turn.name",
+            "--data", "edge.data");
+
+    private EdgeInitializer() {}
+
+    /** Returns the instructions for the operator. */
+    static String initialize(Path file, Map<String, String> given, boolean reset)
+            throws ConfigurationException, ConsoleException, IOException {
+        NodeOptions options = configuration(file, given);
+        EdgeConfig config = options.edge();
+        RelayPlan plan = EdgeAddresses.relayPlan(config, options.turn());
+        EdgeDirectory directory = new EdgeDirectory(config.data());
+        if (!reset && directory.isEnrolled()) {
+            throw new ConsoleException(
+                    "it is already enrolled, and nothing was changed. With --reset, it disconnects from its "
+                            + "cluster and prints a new token");
+        }
+        EnrollmentToken token;
+        try {
+            token = directory.initialize(Instant.now(), new SecureRandom());
+        } catch (FileSystemException unwritable) {
+            throw new IOException(
+                    config.data() + " (trestle.edge.data) cannot be written: " + describe(unwritable), unwritable);
+        }
+        InetAddress inner = config.inner().isAnyLocalAddress() ? plan.listen().get(0) : config.inner();
+        String address = config.tunnelPort() == EdgeRecord.DEFAULT_TUNNEL_PORT
+                ? NetUtil.toAddressString(inner)
+                : NetUtil.toSocketAddressString(NetUtil.toAddressString(inner), config.tunnelPort());
+        return """
+                The edge is configured in %s. Outside clients will reach it at %s.
+                While the edge is running, enroll it with this command on any node. The token is valid once, for %s hours.
+
+                  trestle edge add %s %s %s
+                """.formatted(
+                        file,
+                        NetUtil.toAddressString(plan.advertisedAddress()),
+                        EdgeDirectory.TOKEN_LIFETIME.toHours(),
+                        suggestedName(options),
+                        address,
+                        token.encode());
+    }
+
+    private static String suggestedName(NodeOptions options) {
+        String host = options.node().node().name().toLowerCase(Locale.ROOT).split("\\.", 2)[0];
+        return EdgeRecord.isValidName(host) ? host : "edge1";
+    }
+
+    /** Loads the file. If it is missing or empty, it is first written from the options, unless they are invalid. */
+    private static NodeOptions configuration(Path file, Map<String, String> given)
+            throws ConfigurationException, ConsoleException, IOException {
+        boolean exists = Files.exists(file);
+        if (exists && Files.size(file) > 0) {
+            NodeOptions options = NodeOptions.load(file, null);
+            for (Map.Entry<String, String> option : given.entrySet()) {
+                String name = "trestle." + OPTIONS.get(option.getKey());
+                if (!value(option).equals(options.given().get(name))) {
+                    throw new ConfigurationException(
+                            file + " exists, so " + option.getKey() + " has no effect; set " + name + " in that file");
+                }
+            }
+            return options;
+        }
+        StringBuilder text = new StringBuilder(
+                "# The configuration of this edge. The file reference.conf describes the options in trestle.edge and trestle.turn.\n\ntrestle {\n");
+        for (Map.Entry<String, String> option : given.entrySet()) {
+            text.append("  ")
+                    .append(OPTIONS.get(option.getKey()))
+                    .append(" = ")
+                    .append(value(option))
+                    .append('\n');
+        }
+        try {
+            Files.writeString(file, text.append("}\n"));
+        } catch (FileSystemException unwritable) {
+            throw new IOException(
+                    file + " cannot be written: " + describe(unwritable)
+                            + "; run this as root, or choose another file with --config",
+                    unwritable);
+        }
+        try {
+            NodeOptions options = NodeOptions.load(file, null);
+            EdgeAddresses.relayPlan(options.edge(), options.turn());
+            return options;
+        } catch (ConfigurationException | ConsoleException invalid) {
+            if (exists) {
+                Files.writeString(file, "");
+            } else {
+                Files.delete(file);
+            }
+            throw invalid;
+        }
+    }
+
+    private static String value(Map.Entry<String, String> option) throws ConfigurationException {
+        return ConfigUtil.quoteString(
+                option.getKey().equals("--data")
+                        ? Main.path(option.getValue()).toAbsolutePath().toString()
+                        : option.getValue());
+    }
+
+    private static String describe(FileSystemException failure) {
+        if (failure instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        return failure instanceof NoSuchFileException
+                ? "its directory does not exist"
+                : String.valueOf(failure.getMessage());
+    }
+}

@@ -1,0 +1,153 @@
+package org.trestle.node;
+
+import java.io.FileDescriptor;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.edge.RunningEdge;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.logs.Logs;
+import org.trestle.node.pki.CertificateValidator;
+import org.trestle.node.pki.FileChangeDetector;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.shell.ConsoleException;
+
+/** The entry point of {@code trestle edge}, which runs an edge, and of {@code trestle edge init}, which prepares its enrollment. */
+public final class EdgeMain {
+    static {
+        Locale.setDefault(Locale.ROOT); // see Main
+    }
+
+    static final String USAGE = """
+            trestle edge run [--config FILE]
+              runs an edge on this host until it is stopped
+
+            trestle edge init [--config FILE] [--inner ADDRESS] [--outer ADDRESS] [--public-address ADDRESS]
+                              [--turn-name NAME] [--data DIR] [--reset]
+              creates the edge's key, and prints the command that enrolls the edge on a node
+
+              --config FILE             the edge's configuration; default: /etc/trestle/edge.conf
+              --reset                   ends the enrollment with the current cluster
+            If FILE does not exist, init creates it from these options:
+              --inner ADDRESS           the address of this host to which the nodes connect; default: all addresses
+              --outer ADDRESS           the address of this host to which outside clients connect; default: all addresses
+              --public-address ADDRESS  the address that a static NAT maps to the outer address
+              --turn-name NAME          the host name of this edge for TURN over TLS
+              --data DIR                the directory for the edge's key; default: /var/lib/trestle-edge
+
+            The commands for enrolled edges run on a node; see "trestle help edge" there.
+            """;
+
+    private static final Logger log = LoggerFactory.getLogger(EdgeMain.class);
+    private static final String CONFIG = "--config";
+    private static final String RESET = "--reset";
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+
+    /** A certificate can expire without any change to its files, so it is also checked at this interval. */
+    private static final int POLLS_PER_CERTIFICATE_CHECK = 3600;
+
+    private EdgeMain() {}
+
+    public static void main(String[] words) {
+        System.exit(Main.runOrFail(
+                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+    }
+
+    static int run(List<String> words, PrintStream out, PrintStream err) {
+        if (words.contains("--help") || words.contains("-h")) {
+            out.print(USAGE);
+            return 0;
+        }
+        String verb = words.isEmpty() ? "" : words.get(0);
+        boolean init = verb.equals("init");
+        try {
+            Map<String, String> options =
+                    options(init || verb.equals("run") ? words.subList(1, words.size()) : words, init);
+            Path file = Main.path(Objects.requireNonNullElse(options.remove(CONFIG), "/etc/trestle/edge.conf"));
+            if (init) {
+                boolean reset = options.remove(RESET) != null;
+                out.print(EdgeInitializer.initialize(file, options, reset));
+            } else {
+                serve(NodeOptions.load(file, null));
+            }
+            return 0;
+        } catch (ConfigurationException | ConsoleException | PkiException | StartException | IOException failed) {
+            err.println("trestle: cannot " + (init ? "initialize" : "start") + " the edge: " + failed.getMessage());
+            return failed instanceof ConfigurationException ? SystemdNotifier.configurationExitCode() : 1;
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return 1;
+        }
+    }
+
+    private static Map<String, String> options(List<String> words, boolean init) throws ConfigurationException {
+        Map<String, String> options = new LinkedHashMap<>();
+        for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
+            String[] parts = rest.next().split("=", 2);
+            String name = parts[0];
+            if (init && name.equals(RESET) && parts.length == 1) {
+                options.put(RESET, "");
+            } else if (!name.equals(CONFIG) && !(init && EdgeInitializer.OPTIONS.containsKey(name))) {
+                throw new ConfigurationException("unknown option " + name + "\n" + USAGE);
+            } else if (parts.length == 1 && !rest.hasNext()) {
+                throw new ConfigurationException(name + " needs a value\n" + USAGE);
+            } else {
+                options.put(name, parts.length == 2 ? parts[1] : rest.next());
+            }
+        }
+        return options;
+    }
+
+    private static void serve(NodeOptions options)
+            throws ConsoleException, PkiException, StartException, IOException, InterruptedException {
+        Logs.set(options.node().log());
+        CountDownLatch stopping = new CountDownLatch(1);
+        CountDownLatch stopped = new CountDownLatch(1);
+        AtomicBoolean reload = new AtomicBoolean();
+        SighupHandler.install(() -> reload.set(true));
+        try (DataDirectoryLock directory =
+                DataDirectoryLock.acquire(options.edge().data())) {
+            NativeLibraryDirectory.choose(directory.path());
+            try (RunningEdge edge =
+                    RunningEdge.start(options.edge(), options.turn(), CertificateValidator.of(options.node()))) {
+                Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(stopping, stopped), "stop"));
+                SystemdNotifier.ready();
+                FileChangeDetector files = new FileChangeDetector(
+                        () -> CertificateReloader.files(options.turn().tls()));
+                for (long polls = 1; !stopping.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS); polls++) {
+                    edge.checkEnrollment();
+                    if (files.changed() || reload.getAndSet(false) || polls % POLLS_PER_CERTIFICATE_CHECK == 0) {
+                        edge.reloadCertificate();
+                    }
+                }
+            }
+            log.info("stopped");
+        } finally {
+            stopped.countDown();
+        }
+    }
+
+    private static void stop(CountDownLatch stopping, CountDownLatch stopped) {
+        stopping.countDown();
+        try {
+            if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                log.warn("the edge did not stop in time");
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package org.trestle.node;
+
+import java.util.Comparator;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.net.port.PortService;
+import org.trestle.net.port.SharedLimits;
+import org.trestle.node.acme.TlsAlpnChallengeService;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Capability;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.edge.EdgeStore;
+import org.trestle.node.edge.PublishedName;
+import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeCommands;
+import org.trestle.node.edge.admin.EdgeControl;
+import org.trestle.node.edge.admin.EdgeController;
+import org.trestle.node.edge.link.EdgeLinks;
+import org.trestle.node.edge.serve.EdgeAwareRelays;
+import org.trestle.node.edge.serve.EdgePorts;
+import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.NodeCertificates;
+import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.JoinLinks;
+import org.trestle.node.turn.TurnTables;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.turn.external.OfferedRelays;
+import org.trestle.node.web.PublicHttpServers;
+import org.trestle.node.web.WebService;
+import org.trestle.node.xmpp.XmppPortService;
+import org.trestle.xmpp.feature.ExternalServices;
+
+/** Builds the node's side of the edges. */
+final class NodeEdges {
+    private static final int DEFAULT_HTTPS_PORT = 443;
+
+    final EdgeStore store;
+    final EdgeLinks links;
+    final PublishedCertificates certificates;
+    final EdgeControl control;
+
+    private final NodeRuntime runtime;
+    private final TurnTables turnTables;
+
+    NodeEdges(
+            NodeConfig config,
+            NodeRuntime runtime,
+            NodeCertificates keys,
+            TurnTables turnTables,
+            NodeStateManager changes,
+            ShutdownStack started) {
+        this.runtime = runtime;
+        this.turnTables = turnTables;
+        store = new EdgeStore(runtime.cluster.tables());
+        links = new EdgeLinks(new EdgeLinks.Parts(
+                runtime.cluster,
+                config.node().name(),
+                store,
+                runtime.loops,
+                turnTables::credentials,
+                runtime.timers::now));
+        // The links close after XMPP has stopped, so that the clients of the edges are handed over like all others.
+        started.add("edge links", links);
+        started.add("edge keys", turnTables.onChange(links::refresh));
+        control = new EdgeController(runtime.cluster, links);
+        certificates = new PublishedCertificates(store, keys.keys(), runtime.timers::now);
+        keys.onReload(certificates::reload);
+        started.add("published certificates", store.onChange(() -> changes.submit(certificates::reload)));
+    }
+
+    /** Returns the TURN servers for clients and call bridges, which depend on the requester's side of the edges. */
+    ExternalServices relays(ExternalServices ofNodes, ExternalTurnServerStore external) {
+        return new EdgeAwareRelays(new EdgeAwareRelays.Parts(
+                new OfferedRelays(ofNodes, external, runtime.timers::now),
+                new OfferedRelays(ExternalServices.NONE, external, runtime.timers::now),
+                links,
+                turnTables::credentials,
+                turnTables::lifetime,
+                runtime.timers::now));
+    }
+
+    /** Returns the HTTPS port of an edge, or of any edge if {@code edge} is null. */
+    int httpsPort(@Nullable String edge) {
+        return links.states().stream()
+                .filter(link -> edge == null || link.edge().name().equals(edge))
+                .flatMap(link -> Stream.ofNullable(link.profile()))
+                .mapToInt(EdgeProfile::httpsPort)
+                .filter(port -> port != 0)
+                .findFirst()
+                .orElse(DEFAULT_HTTPS_PORT);
+    }
+
+    /** Returns the origin of the join page for outside guests, or else {@code inside}. A host name is preferred to an address. */
+    @Nullable
+    String joinOrigin(@Nullable String inside) {
+        return store.published().stream()
+                .filter(name -> !store.edges().isEmpty())
+                .min(Comparator.comparing(PublishedName::isAddress))
+                .map(name -> JoinLinks.origin(name.name(), httpsPort(null)))
+                .orElse(inside);
+    }
+
+    EdgeCapability commands(IdentityLoader identities, DnsResolver resolver) {
+        return new EdgeCapability(new EdgeCommands.Parts(
+                runtime.cluster,
+                store,
+                control,
+                certificates,
+                identities,
+                resolver::addresses,
+                runtime.random,
+                runtime.timers::now));
+    }
+
+    private static PortService acmeChallenges(NodeServices services) throws ConsoleException {
+        try {
+            return new TlsAlpnChallengeService(services.challenges);
+        } catch (SSLException unusable) {
+            throw new ConsoleException("cannot initialize TLS for ACME challenges: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    /** Returns the capability that dials the edges and serves their clients. */
+    Capability tunnels(NodeOptions options, NodeServices services, WebService.Parts web) throws ConsoleException {
+        PublicHttpServers http = new PublicHttpServers(web, certificates.keys(), this::httpsPort);
+        SharedLimits defaults = SharedLimits.DEFAULT;
+        EdgePorts ports = new EdgePorts(
+                new EdgePorts.Services(
+                        new XmppPortService(services.xmppSettings::clientTls, services.service::adopt),
+                        http.secure(),
+                        http.plain(),
+                        acmeChallenges(services)),
+                () -> services.service.web() != null
+                        && web.serving().getAsBoolean()
+                        && web.accepting().getAsBoolean(),
+                new SharedLimits(
+                        defaults.undecided(),
+                        options.xmpp().limits().unauthenticatedPerAddress(),
+                        defaults.decision(),
+                        services.gate),
+                services.xmppSettings.buffers());
+        return new Capability() {
+            @Override
+            public String name() {
+                return "edge tunnels";
+            }
+
+            @Override
+            public void start() {
+                certificates.reload();
+                links.start(ports);
+            }
+
+            @Override
+            public void close() {
+                ports.close();
+                links.refresh();
+                http.close();
+            }
+        };
+    }
+}

@@ -1,0 +1,69 @@
+package org.trestle.node.edge;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.regex.Pattern;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
+import org.trestle.edge.protocol.TunnelIdentity;
+
+/**
+ * An enrolled edge, as the replicated state stores it.
+ *
+ * @param address the edge's tunnel port, which every node dials
+ * @param fingerprint the SHA-256 of the edge's certificate
+ * @param clusterIdentity the key with which the nodes authenticate. It was generated for this edge and grants nothing else.
+ * @param draining whether the edge refuses new clients and allocations
+ */
+public record EdgeRecord(
+        String name, InetSocketAddress address, String fingerprint, TunnelIdentity clusterIdentity, boolean draining) {
+    public static final int DEFAULT_TUNNEL_PORT = 5291;
+
+    private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?");
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    public static boolean isValidName(String name) {
+        return NAME.matcher(name).matches();
+    }
+
+    public EdgeRecord withDraining(boolean value) {
+        return new EdgeRecord(name, address, fingerprint, clusterIdentity, value);
+    }
+
+    /** Returns whether both records result from the same {@code edge add}. */
+    public boolean isSameEnrollment(EdgeRecord other) {
+        return withDraining(other.draining).equals(other);
+    }
+
+    /** Returns the edge's inner address. */
+    public String host() {
+        return NetUtil.toAddressString(address.getAddress());
+    }
+
+    /** Returns the tunnel's address and port for messages. */
+    public String endpoint() {
+        return NetUtil.toSocketAddressString(host(), address.getPort());
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            ByteFormat.bytes(out, address.getAddress().getAddress());
+            out.writeShort(address.getPort());
+            out.writeUTF(fingerprint);
+            clusterIdentity.write(out);
+            out.writeBoolean(draining);
+        });
+    }
+
+    static EdgeRecord decode(Row row) {
+        return FORMAT.read(
+                row.value(),
+                in -> new EdgeRecord(
+                        row.key(),
+                        new InetSocketAddress(InetAddress.getByAddress(ByteFormat.bytes(in)), in.readUnsignedShort()),
+                        in.readUTF(),
+                        TunnelIdentity.read(in),
+                        in.readBoolean()));
+    }
+}

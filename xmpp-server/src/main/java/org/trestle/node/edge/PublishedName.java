@@ -1,0 +1,60 @@
+package org.trestle.node.edge;
+
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Row;
+import org.trestle.net.ServerIdentity;
+import org.trestle.node.pki.CertificateSubject;
+import org.trestle.node.pki.Certificates;
+import org.trestle.node.pki.DomainCertificateRenewer;
+import org.trestle.node.settings.HostedDomain;
+
+/**
+ * A host name or IP address under which outside clients reach the join page through the edges.
+ *
+ * @param name the name in lower-case ASCII, or the address
+ * @param identity the key and certificate, which stay on the nodes
+ * @param generated whether the certificate is a self-signed one that applies only while the node's certificate lacks the name
+ */
+public record PublishedName(String name, HostedDomain.Identity identity, boolean generated) {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** Returns a name for which the operator has no certificate. */
+    public static PublishedName withGeneratedCertificate(String name, Instant now, SecureRandom random) {
+        Certificates.KeyAndCertificate made =
+                Certificates.selfSigned(CertificateSubject.of(List.of(name)), now, random);
+        ServerIdentity identity =
+                new ServerIdentity(made.key(), List.of(made.certificate()), "self.key", "self.crt", null);
+        return new PublishedName(
+                name,
+                DomainCertificateRenewer.pack(identity, identity.keyFile(), identity.certificateFile(), null),
+                true);
+    }
+
+    public boolean isAddress() {
+        return NetUtil.isValidIpV4Address(name) || NetUtil.isValidIpV6Address(name);
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeBoolean(generated);
+            ByteFormat.bytes(out, new HostedDomain(name, identity).encode());
+        });
+    }
+
+    static PublishedName decode(Row row) {
+        return FORMAT.read(row.value(), in -> {
+            boolean generated = in.readBoolean();
+            HostedDomain.Identity identity =
+                    HostedDomain.decode(row.key(), ByteFormat.bytes(in)).identity();
+            if (identity == null) {
+                throw new IOException("its certificate has an unknown format");
+            }
+            return new PublishedName(row.key(), identity, generated);
+        });
+    }
+}

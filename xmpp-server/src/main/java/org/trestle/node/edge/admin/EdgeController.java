@@ -1,0 +1,111 @@
+package org.trestle.node.edge.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.node.console.Await;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
+import org.trestle.node.edge.link.EdgeLinks;
+import org.trestle.node.edge.link.LinkFailure;
+import org.trestle.node.edge.link.LinkState;
+import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.shell.ConsoleException;
+
+/** Performs the edge commands with the links of this node, and answers the same survey for other nodes. Thread-safe. */
+public final class EdgeController implements EdgeControl {
+    private static final String SUBJECT = "edge-links";
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final int COLUMNS = 7;
+
+    private final EdgeLinks links;
+    private final ClusterQuery query;
+
+    public EdgeController(Cluster cluster, EdgeLinks links) {
+        this.links = links;
+        this.query = new ClusterQuery(cluster);
+        query.register(
+                SUBJECT, () -> links.states().stream().map(EdgeController::row).toList());
+    }
+
+    @Override
+    public EdgeProfile enroll(EdgeRecord edge, String secret) throws ConsoleException {
+        return Await.done(links.enroll(edge, secret), Await.CHANGE_TIMEOUT);
+    }
+
+    @Override
+    public void awaitTunnel(String name) throws ConsoleException {
+        Await.done(links.whenUp(name), Await.CHANGE_TIMEOUT);
+    }
+
+    @Override
+    public EdgeSurvey survey() throws ConsoleException {
+        Await.done(links.reconciled(), Await.CHANGE_TIMEOUT);
+        Map<String, CompletionStage<Optional<EdgeReport>>> reports = new HashMap<>();
+        links.states()
+                .forEach(link ->
+                        reports.put(link.edge().name(), report(link.edge().name())));
+        if (reports.isEmpty()) {
+            return new EdgeSurvey(List.of(), List.of());
+        }
+        ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), Await.CHANGE_TIMEOUT);
+        List<EdgeOverview> edges = new ArrayList<>();
+        for (LinkState link : links.states()) {
+            String name = link.edge().name();
+            List<Tunnel> tunnels = new ArrayList<>();
+            replies.rows()
+                    .forEach((node, rows) -> rows.stream()
+                            .filter(row -> row.size() >= COLUMNS && row.get(0).equals(name))
+                            .forEach(row -> tunnels.add(tunnel(node, row))));
+            CompletionStage<Optional<EdgeReport>> report =
+                    reports.getOrDefault(name, CompletableFuture.completedFuture(Optional.empty()));
+            edges.add(new EdgeOverview(
+                    link, tunnels, Await.done(report, Await.CHANGE_TIMEOUT).orElse(null)));
+        }
+        return new EdgeSurvey(edges, replies.unresponsive());
+    }
+
+    private CompletionStage<Optional<EdgeReport>> report(String edge) {
+        return links.report(edge)
+                .thenApply(Optional::of)
+                .toCompletableFuture()
+                .orTimeout(REPORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(silent -> Optional.empty());
+    }
+
+    private static List<String> row(LinkState link) {
+        LinkFailure failure = link.failure();
+        return List.of(
+                link.edge().name(),
+                Boolean.toString(link.up()),
+                Long.toString(link.age().toMillis()),
+                Long.toString(link.roundTrip().toNanos()),
+                Integer.toString(link.clients()),
+                failure == null ? "" : failure.kind().name(),
+                failure == null ? "" : failure.description());
+    }
+
+    private static Tunnel tunnel(String node, List<String> row) {
+        LinkFailure.Kind kind = Stream.of(LinkFailure.Kind.values())
+                .filter(known -> known.name().equals(row.get(5)))
+                .findFirst()
+                .orElse(LinkFailure.Kind.BROKEN);
+        return new Tunnel(
+                node,
+                Boolean.parseBoolean(row.get(1)),
+                Duration.ofMillis(Long.parseLong(row.get(2))),
+                Duration.ofNanos(Long.parseLong(row.get(3))),
+                Integer.parseInt(row.get(4)),
+                row.get(5).isEmpty() ? null : new LinkFailure(kind, row.get(6)));
+    }
+}

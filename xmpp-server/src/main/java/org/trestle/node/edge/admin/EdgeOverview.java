@@ -1,0 +1,76 @@
+package org.trestle.node.edge.admin;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.node.edge.link.LinkFailure;
+import org.trestle.node.edge.link.LinkState;
+
+/**
+ * Everything that the cluster knows about one edge at one moment.
+ *
+ * @param link this node's link
+ * @param tunnels the link of each node that has answered
+ * @param report the edge's own report; null if this node's link is down
+ */
+public record EdgeOverview(
+        LinkState link, List<Tunnel> tunnels, @Nullable EdgeReport report) {
+    /**
+     * The link of one node.
+     *
+     * @param age the time since the link came up or went down
+     * @param failure the latest failure; null if there was none
+     */
+    public record Tunnel(
+            String node,
+            boolean up,
+            Duration age,
+            Duration roundTrip,
+            int clients,
+            @Nullable LinkFailure failure) {
+        static Tunnel of(String node, LinkState link) {
+            return new Tunnel(node, link.up(), link.age(), link.roundTrip(), link.clients(), link.failure());
+        }
+
+        /** Describes why the link is down, as a phrase that follows "the tunnel". */
+        String problem() {
+            return failure == null ? "is still being opened" : failure.description();
+        }
+    }
+
+    /** The summary of an edge. */
+    public enum State {
+        /** Every node that has answered is connected. */
+        UP,
+        /** Some nodes are not connected. */
+        DEGRADED,
+        DRAINING,
+        /** No node is connected. */
+        DOWN;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public EdgeRecord edge() {
+        return link.edge();
+    }
+
+    public State state() {
+        if (tunnels.stream().noneMatch(Tunnel::up)) {
+            return State.DOWN;
+        }
+        if (edge().draining()) {
+            return State.DRAINING;
+        }
+        return tunnels.stream().allMatch(Tunnel::up) ? State.UP : State.DEGRADED;
+    }
+
+    public int clients() {
+        return tunnels.stream().mapToInt(Tunnel::clients).sum();
+    }
+}

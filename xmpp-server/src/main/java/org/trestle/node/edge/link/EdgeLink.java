@@ -1,0 +1,315 @@
+package org.trestle.node.edge.link;
+
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.nio.channels.ClosedChannelException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.edge.protocol.ControlMessage;
+import org.trestle.edge.protocol.EdgePolicy;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.node.edge.EdgeCredentials;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.turn.credentials.CredentialSnapshot;
+
+/**
+ * This node's control link to one edge. It dials again whenever the link is down. If the edge is silent for its timeout, the link's
+ * clients are reset; a link that is restored sooner keeps them. Confined to the control event loop, except for {@link #state}.
+ */
+final class EdgeLink {
+    private static final Logger log = LoggerFactory.getLogger(EdgeLink.class);
+
+    /** Time is counted in ticks, so that a pause of this node is not mistaken for silence of the edge. */
+    private static final int TICKS_PER_TIMEOUT = 12;
+
+    private static final Duration MAX_TICK = Duration.ofMillis(250);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration REDIAL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration GREETING_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_STATUS_REQUESTS = 64;
+
+    private final Dependencies node;
+    private final String instance = UUID.randomUUID().toString();
+    private final DataConnections data;
+    private final Deque<CompletableFuture<EdgeReport>> statusRequests = new ArrayDeque<>();
+
+    private EdgeRecord edge;
+    private @Nullable ControlConnection connection;
+    private @Nullable Future<?> nextTick;
+    private @Nullable EdgeProfile profile;
+    private @Nullable LinkFailure failure;
+    private @Nullable PolicySource sentPolicy;
+    private boolean welcomed;
+    private boolean up;
+    private boolean relaying;
+    private boolean sentAccepting;
+    private long changedNanos = System.nanoTime();
+    private long dialedNanos;
+    private long heartbeatNanos;
+    private Duration silence = Duration.ZERO;
+    private Duration roundTrip = Duration.ZERO;
+    private Duration clockOffset = Duration.ZERO;
+    private volatile Published published;
+
+    /**
+     * The parts of the node that all links share.
+     *
+     * @param loop the control event loop
+     * @param onChange called when a link comes up or goes down, or its edge changes
+     */
+    record Dependencies(EdgeLinks.Parts parts, EventLoop loop, TunnelledClients clients, Runnable onChange) {}
+
+    /** The inputs of a policy, which are cheaper to compare than to derive. */
+    private record PolicySource(
+            Set<String> members, boolean draining, List<String> names, CredentialSnapshot credentials) {}
+
+    private record Published(LinkState state, long changedNanos) {}
+
+    EdgeLink(Dependencies node, EdgeRecord edge) {
+        this.node = node;
+        this.edge = edge;
+        this.data = new DataConnections(node.parts().loops(), node.clients());
+        this.published = new Published(
+                new LinkState(edge, false, Duration.ZERO, null, null, Duration.ZERO, Duration.ZERO, false, 0),
+                changedNanos);
+    }
+
+    void start() {
+        dial();
+        scheduleTick();
+    }
+
+    EdgeRecord edge() {
+        return edge;
+    }
+
+    /** Applies a change of the replicated state. */
+    void update(EdgeRecord current) {
+        edge = current;
+        synchronize();
+        publish();
+    }
+
+    /** Thread-safe. */
+    LinkState state() {
+        Published last = published;
+        LinkState state = last.state();
+        return new LinkState(
+                state.edge(),
+                state.up(),
+                Duration.ofNanos(System.nanoTime() - last.changedNanos()),
+                state.profile(),
+                state.failure(),
+                state.roundTrip(),
+                state.clockOffset(),
+                state.relaying(),
+                data.size());
+    }
+
+    private void publish() {
+        LinkState before = published.state();
+        published = new Published(
+                new LinkState(edge, up, Duration.ZERO, profile, failure, roundTrip, clockOffset, up && relaying, 0),
+                changedNanos);
+        if (before.up() != up
+                || before.relaying() != (up && relaying)
+                || !before.edge().equals(edge)
+                || !Objects.equals(before.profile(), profile)) {
+            node.onChange().run();
+        }
+    }
+
+    private void dial() {
+        dialedNanos = System.nanoTime();
+        ControlConnection dialed = new ControlConnection(this::received, this::ended);
+        connection = dialed;
+        dialed.open(
+                node.loop(),
+                edge,
+                new ControlMessage.Hello(
+                        ControlMessage.VERSION,
+                        node.parts().cluster().self().value(),
+                        instance,
+                        node.parts().nodeName()));
+    }
+
+    private Duration timeout() {
+        return profile == null ? GREETING_TIMEOUT : Duration.ofMillis(profile.timeoutMillis());
+    }
+
+    private Duration tickInterval() {
+        return Collections.min(List.of(MAX_TICK, timeout().dividedBy(TICKS_PER_TIMEOUT)));
+    }
+
+    private void scheduleTick() {
+        nextTick = node.loop().schedule(this::tick, tickInterval().toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void tick() {
+        scheduleTick();
+        silence = silence.plus(tickInterval());
+        boolean timedOut = silence.compareTo(timeout()) > 0;
+        Duration sinceDial = Duration.ofNanos(System.nanoTime() - dialedNanos);
+        if (connection == null) {
+            if (sinceDial.compareTo(REDIAL_INTERVAL) >= 0) {
+                dial();
+            }
+        } else if (welcomed ? timedOut : sinceDial.compareTo(GREETING_TIMEOUT) > 0) {
+            connection.end(LinkFailure.SILENT);
+        }
+        if (timedOut && data.size() > 0) {
+            data.resetAll();
+        }
+        synchronize();
+    }
+
+    /** Sends the policy if it has changed, and a heartbeat if one is due. Only a node that serves clients has a current policy. */
+    private void synchronize() {
+        if (!welcomed) {
+            return;
+        }
+        EdgeLinks.Parts parts = node.parts();
+        boolean accepting = node.clients().isAccepting();
+        if (accepting) {
+            PolicySource source = new PolicySource(
+                    parts.cluster().status().peers().stream()
+                            .map(peer -> peer.id().value())
+                            .collect(Collectors.toSet()),
+                    edge.draining(),
+                    parts.store().names(),
+                    parts.credentials().get());
+            if (!source.equals(sentPolicy)) {
+                sentPolicy = source;
+                send(new ControlMessage.Configure(new EdgePolicy(
+                        source.members(),
+                        source.draining(),
+                        Set.copyOf(source.names()),
+                        EdgeCredentials.forEdge(edge, source.credentials()))));
+            }
+        }
+        long now = System.nanoTime();
+        Duration interval =
+                Collections.min(List.of(HEARTBEAT_INTERVAL, timeout().dividedBy(TICKS_PER_TIMEOUT / 2)));
+        if (accepting != sentAccepting || now - heartbeatNanos >= interval.toNanos()) {
+            sentAccepting = accepting;
+            heartbeatNanos = now;
+            send(new ControlMessage.Heartbeat(now, accepting));
+        }
+    }
+
+    private void send(ControlMessage message) {
+        if (connection != null) {
+            connection.send(message);
+        }
+    }
+
+    private void received(ControlMessage message) {
+        if (message instanceof ControlMessage.Welcome welcome && !welcomed) {
+            welcomed = true;
+            profile = welcome.profile();
+            silence = Duration.ZERO;
+            heartbeatNanos = System.nanoTime() - HEARTBEAT_INTERVAL.toNanos();
+            synchronize();
+        } else if (!welcomed) {
+            return;
+        } else if (message instanceof ControlMessage.HeartbeatReply reply) {
+            heartbeatReply(reply);
+        } else if (message instanceof ControlMessage.Open request) {
+            data.dial(
+                    edge, request, () -> node.loop().execute(() -> send(new ControlMessage.Decline(request.ticket()))));
+        } else if (message instanceof ControlMessage.Status status && !statusRequests.isEmpty()) {
+            statusRequests.remove().complete(status.report());
+        }
+    }
+
+    private void heartbeatReply(ControlMessage.HeartbeatReply reply) {
+        silence = Duration.ZERO;
+        roundTrip = Duration.ofNanos(Math.max(0, System.nanoTime() - reply.stamp()));
+        clockOffset = Duration.between(
+                node.parts().clock().get().minus(roundTrip.dividedBy(2)),
+                Instant.ofEpochMilli(Math.max(0, reply.clockMillis())));
+        relaying = reply.relaying();
+        if (reply.foreign()) {
+            down(new LinkFailure(
+                    LinkFailure.Kind.FOREIGN,
+                    "is not used: the edge serves a cluster of which this node is not a member"));
+            return;
+        }
+        if (!up) {
+            up = true;
+            changedNanos = System.nanoTime();
+            log.info("the tunnel to edge {} ({}) is up", edge.name(), edge.endpoint());
+        }
+        publish();
+    }
+
+    private void ended(LinkFailure reason) {
+        forgetConnection();
+        down(reason);
+    }
+
+    private void down(LinkFailure reason) {
+        if (up || failure == null || failure.kind() != reason.kind()) {
+            log.warn("the tunnel to edge {} ({}) {}", edge.name(), edge.endpoint(), reason.description());
+        }
+        if (up) {
+            changedNanos = System.nanoTime();
+        }
+        up = false;
+        failure = reason;
+        publish();
+    }
+
+    private void forgetConnection() {
+        connection = null;
+        welcomed = false;
+        sentPolicy = null;
+        while (!statusRequests.isEmpty()) {
+            statusRequests.remove().completeExceptionally(new ClosedChannelException());
+        }
+    }
+
+    /** Asks the edge for its report. When the report arrives, the edge has applied the current policy of this node. */
+    void requestReport(CompletableFuture<EdgeReport> report) {
+        synchronize();
+        if (!welcomed || statusRequests.size() >= MAX_STATUS_REQUESTS) {
+            report.completeExceptionally(new ClosedChannelException());
+            return;
+        }
+        statusRequests.add(report);
+        send(new ControlMessage.StatusRequest());
+    }
+
+    /**
+     * Closes the link and resets its clients.
+     *
+     * @param revoke whether to tell the edge that it no longer belongs to the cluster
+     */
+    void close(boolean revoke) {
+        if (nextTick != null) {
+            nextTick.cancel(false);
+        }
+        if (revoke && welcomed) {
+            send(new ControlMessage.Revoke());
+        }
+        if (connection != null) {
+            connection.close();
+        }
+        forgetConnection();
+        data.resetAll();
+    }
+}

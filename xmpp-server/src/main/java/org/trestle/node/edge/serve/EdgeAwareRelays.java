@@ -1,0 +1,134 @@
+package org.trestle.node.edge.serve;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.shredzone.acme4j.Login;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.node.edge.EdgeCredentials;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.node.edge.link.EdgeLinks;
+import org.trestle.node.edge.link.LinkState;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.credentials.IssuedCredentials;
+import org.trestle.xmpp.feature.ExternalServices;
+
+/**
+ * Adds the edges' relays to the TURN servers that are offered. Inside clients and call bridges get each edge's inner address, first,
+ * because an allocation there is their only path to outside clients. Outside clients get the public addresses, and never the
+ * nodes' relays. Thread-safe.
+ */
+public final class EdgeAwareRelays implements ExternalServices {
+    private final Parts parts;
+    private final boolean outside;
+
+    /**
+     * The sources of TURN servers.
+     *
+     * @param inside the servers for inside clients, apart from the edges
+     * @param external the servers for outside clients, apart from the edges
+     */
+    public record Parts(
+            ExternalServices inside,
+            ExternalServices external,
+            EdgeLinks links,
+            Supplier<CredentialSnapshot> credentials,
+            Supplier<Duration> lifetime,
+            Supplier<Instant> clock) {}
+
+    public EdgeAwareRelays(Parts parts) {
+        this(parts, false);
+    }
+
+    private EdgeAwareRelays(Parts parts, boolean outside) {
+        this.parts = parts;
+        this.outside = outside;
+    }
+
+    @Override
+    public ExternalServices outside() {
+        return new EdgeAwareRelays(parts, true);
+    }
+
+    private ExternalServices others() {
+        return outside ? parts.external() : parts.inside();
+    }
+
+    private Map<Service, EdgeRecord> ofEdges() {
+        Map<Service, EdgeRecord> services = new LinkedHashMap<>();
+        for (LinkState link : parts.links().states()) {
+            EdgeProfile profile = link.profile();
+            if (profile != null && link.relaying() && !link.edge().draining()) {
+                List<Service> offered = outside
+                        ? publicServices(profile)
+                        : List.of(new Service("turn", "udp", link.edge().host(), profile.turnPort()));
+                offered.forEach(service -> services.putIfAbsent(service, link.edge()));
+            }
+        }
+        return services;
+    }
+
+    /** Returns the services that outside clients get for one edge. */
+    public static List<Service> publicServices(EdgeProfile edge) {
+        List<Service> services = new ArrayList<>();
+        services.add(new Service("turn", "udp", edge.publicHost(), edge.turnPort()));
+        services.add(new Service("turn", "tcp", edge.publicHost(), edge.turnPort()));
+        if (edge.httpsPort() != 0) {
+            services.add(new Service("turn", "tcp", edge.publicHost(), edge.httpsPort()));
+        }
+        int tlsPort = edge.httpsPort() == 0 ? edge.turnTlsPort() : edge.httpsPort();
+        if (tlsPort != 0 && !edge.turnName().isEmpty()) {
+            services.add(new Service("turns", "tcp", edge.turnName(), tlsPort));
+        }
+        services.add(new Service("stun", "udp", edge.publicHost(), edge.turnPort()));
+        return services;
+    }
+
+    @Override
+    public List<Service> services() {
+        Set<Service> all = new LinkedHashSet<>(ofEdges().keySet());
+        all.addAll(others().services());
+        return List.copyOf(all);
+    }
+
+    @Override
+    public @Nullable Login login(String name) {
+        return others().login(name);
+    }
+
+    /** An edge that is not offered at the moment gets no credentials, because those of the nodes' relays must not reach it. */
+    @Override
+    public Logins logins(String name) {
+        Map<Service, EdgeRecord> edges = ofEdges();
+        Set<Service> otherServices = Set.copyOf(others().services());
+        Logins otherLogins = others().logins(name);
+        Instant now = parts.clock().get();
+        return service -> {
+            EdgeRecord edge = edges.get(service);
+            if (edge == null) {
+                return otherServices.contains(service) ? otherLogins.of(service) : null;
+            }
+            IssuedCredentials issued = EdgeCredentials.issue(
+                    edge, parts.credentials().get(), name, parts.lifetime().get(), now);
+            return issued == null ? null : new Login(issued.username(), issued.password(), issued.expires());
+        };
+    }
+
+    @Override
+    public Subscription onChange(Runnable changed) {
+        Subscription others = parts.inside().onChange(changed);
+        Subscription edges = parts.links().onChange(changed);
+        return () -> {
+            others.close();
+            edges.close();
+        };
+    }
+}

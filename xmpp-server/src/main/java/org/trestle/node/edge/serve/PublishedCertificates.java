@@ -1,0 +1,81 @@
+package org.trestle.node.edge.serve;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.net.ServerIdentity;
+import org.trestle.net.ServerKeys;
+import org.trestle.node.edge.EdgeStore;
+import org.trestle.node.edge.PublishedName;
+import org.trestle.node.pki.DomainCertificateRenewer;
+import org.trestle.node.pki.PkiException;
+
+/**
+ * Selects the certificate for each published name: the one given to {@code edge publish}, or else the node's certificate if it
+ * covers the name, or else a self-signed one that names only the published name. Thread-safe.
+ */
+public final class PublishedCertificates {
+    private static final Logger log = LoggerFactory.getLogger(PublishedCertificates.class);
+
+    private final EdgeStore store;
+    private final ServerKeys node;
+    private final ServerKeys keys;
+    private final Supplier<Instant> clock;
+    private final Object lock = new Object();
+    private volatile Map<String, ServerIdentity> byName = Map.of();
+
+    /** @param node the certificates of the node and its domains */
+    public PublishedCertificates(EdgeStore store, ServerKeys node, Supplier<Instant> clock) {
+        this.store = store;
+        this.node = node;
+        this.keys = new ServerKeys(node.own());
+        this.clock = clock;
+    }
+
+    /** Returns the keys from which the TLS handshakes of outside browsers choose. */
+    public ServerKeys keys() {
+        return keys;
+    }
+
+    /** Returns the certificate that is presented for each published name. */
+    public Map<String, ServerIdentity> byName() {
+        return byName;
+    }
+
+    /** Applies changed names and certificates. This parses keys, so it must not run on an event loop. */
+    public void reload() {
+        synchronized (lock) {
+            Map<String, ServerIdentity> selected = new LinkedHashMap<>();
+            ServerIdentity withoutSni = null;
+            for (PublishedName published : store.published()) {
+                ServerIdentity identity = select(published);
+                selected.put(published.name(), identity);
+                if (withoutSni == null || published.isAddress()) {
+                    withoutSni = identity;
+                }
+            }
+            keys.replace(withoutSni == null ? node.own() : withoutSni, selected);
+            byName = Collections.unmodifiableMap(selected);
+        }
+    }
+
+    private ServerIdentity select(PublishedName published) {
+        ServerIdentity ofNode = node.forHost(published.name());
+        if (published.generated() && ofNode.covers(published.name())) {
+            return ofNode;
+        }
+        try {
+            return DomainCertificateRenewer.unpack(published.identity(), clock.get());
+        } catch (PkiException unusable) {
+            log.warn(
+                    "the certificate of the published name {} cannot be used, so the node's certificate is presented: {}",
+                    published.name(),
+                    unusable.getMessage());
+            return ofNode;
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package org.trestle.node.web;
+
+import io.netty.handler.ssl.SslContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.ServerKeys;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpLimits;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.net.http.HttpServer;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.web.pages.PageRoute;
+
+/**
+ * The HTTP servers for the clients of the edges. They have only the routes that a guest needs, so every other path answers 404, even
+ * with an administrator's password. They also have their own connection limits, so outside clients cannot crowd out operators.
+ */
+public final class PublicHttpServers {
+    private final HttpServer secure;
+    private final HttpServer plain;
+
+    /**
+     * @param keys the certificates of the published names
+     * @param httpsPort returns the HTTPS port of the edge with the given name
+     */
+    public PublicHttpServers(WebService.Parts parts, ServerKeys keys, ToIntFunction<@Nullable String> httpsPort)
+            throws ConsoleException {
+        Supplier<SslContext> tls = WebService.tls(parts, keys);
+        List<HttpRoute> routes = new ArrayList<>(WebService.guestRoutes(parts));
+        routes.add(new GuestPageRoute(new PageRoute(parts.pages(), List.of(), parts.others())));
+        secure = new HttpServer(new HttpServer.Settings(routes, tls, address -> false, HttpLimits.DEFAULT));
+        plain = new HttpServer(new HttpServer.Settings(
+                List.of(parts.challenges(), new EdgeRedirectRoute(httpsPort)),
+                tls,
+                address -> false,
+                HttpLimits.DEFAULT));
+    }
+
+    public HttpServer secure() {
+        return secure;
+    }
+
+    public HttpServer plain() {
+        return plain;
+    }
+
+    public void close() {
+        secure.close();
+        plain.close();
+    }
+
+    /** Serves the join page and its files, and none of the administrator's. */
+    private record GuestPageRoute(PageRoute pages) implements HttpRoute {
+        @Override
+        public boolean serves(String path) {
+            return (path.equals("/join")
+                            || Stream.of("/join/", "/guest/", "/shared/").anyMatch(path::startsWith))
+                    && pages.serves(path);
+        }
+
+        @Override
+        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+            return pages.answer(request);
+        }
+    }
+
+    /** Redirects to the HTTPS port of the edge through which the request has arrived. */
+    private record EdgeRedirectRoute(ToIntFunction<@Nullable String> httpsPort) implements HttpRoute {
+        @Override
+        public boolean serves(String path) {
+            return true;
+        }
+
+        @Override
+        public boolean isPlain() {
+            return true;
+        }
+
+        @Override
+        public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+            return new HttpsRedirectRoute(httpsPort.applyAsInt(request.peer().edge())).answer(request);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package org.trestle.node;
+
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.EdgeReport.Activity;
+import org.trestle.net.ServerIdentity;
+import org.trestle.net.ServerKeys;
+import org.trestle.node.edge.EdgeRecord;
+import org.trestle.node.edge.EdgeStore;
+import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeCommands;
+import org.trestle.node.edge.admin.EdgeControl;
+import org.trestle.node.edge.admin.EdgeOverview;
+import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
+import org.trestle.node.edge.admin.EdgeSurvey;
+import org.trestle.node.edge.link.LinkFailure;
+import org.trestle.node.edge.link.LinkState;
+import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.pki.CertificateSubject;
+import org.trestle.node.pki.Certificates;
+import org.trestle.node.pki.IdentityLoader;
+
+/** Edges that accept every token. The one named {@code dmz2} is unreachable once it is enrolled. */
+final class FakeEdges implements EdgeControl {
+    private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
+    private static final EdgeProfile PROFILE = new EdgeProfile(
+            new InetSocketAddress("203.0.113.5", 0).getAddress(),
+            443,
+            5222,
+            80,
+            3478,
+            5349,
+            "turn1.example.net",
+            24000,
+            29999,
+            3000);
+
+    private final EdgeStore store;
+
+    private FakeEdges(EdgeStore store) {
+        this.store = store;
+    }
+
+    static EdgeCapability capability(Cluster cluster, IdentityLoader identities) {
+        EdgeStore store = new EdgeStore(cluster.tables());
+        Certificates.KeyAndCertificate own =
+                Certificates.selfSigned(CertificateSubject.of(List.of("example.com")), NOW, new SecureRandom());
+        ServerKeys keys =
+                new ServerKeys(new ServerIdentity(own.key(), List.of(own.certificate()), "self.key", "self.crt", null));
+        return new EdgeCapability(new EdgeCommands.Parts(
+                cluster,
+                store,
+                new FakeEdges(store),
+                new PublishedCertificates(store, keys, () -> NOW),
+                identities,
+                name -> {
+                    throw new UnknownHostException(name);
+                },
+                new SecureRandom(),
+                () -> NOW));
+    }
+
+    @Override
+    public EdgeProfile enroll(EdgeRecord edge, String secret) {
+        return PROFILE;
+    }
+
+    @Override
+    public void awaitTunnel(String name) {}
+
+    @Override
+    public EdgeSurvey survey() {
+        return new EdgeSurvey(
+                store.edges().stream()
+                        .map(edge -> edge.name().equals("dmz2") ? down(edge) : up(edge))
+                        .toList(),
+                List.of());
+    }
+
+    private static EdgeOverview up(EdgeRecord edge) {
+        Duration age = Duration.ofMinutes(7);
+        Duration roundTrip = Duration.ofNanos(400_000);
+        EdgeReport report = new EdgeReport(
+                List.of(new Activity("https", "198.51.100.7", 12, 4000)),
+                List.of(new Activity("www.example.net", "198.51.100.9", 1, 7_200_000)),
+                List.of(),
+                Map.of("forwarded", 12L),
+                new EdgeReport.RelayState(
+                        true, new TreeMap<>(Map.of("udp", 3L, "tls", 1L)), 5000, 4000, List.of(1), "", List.of()));
+        return new EdgeOverview(
+                new LinkState(edge, true, age, PROFILE, null, roundTrip, Duration.ZERO, true, 2),
+                List.of(new Tunnel("xmpp1", true, age, roundTrip, 2, null)),
+                report);
+    }
+
+    private static EdgeOverview down(EdgeRecord edge) {
+        Duration age = Duration.ofSeconds(40);
+        LinkFailure failure = new LinkFailure(LinkFailure.Kind.TIMED_OUT, "timed out: the connection is not answered");
+        return new EdgeOverview(
+                new LinkState(edge, false, age, null, failure, Duration.ZERO, Duration.ZERO, false, 0),
+                List.of(new Tunnel("xmpp1", false, age, Duration.ZERO, 0, failure)),
+                null);
+    }
+}
