@@ -27,6 +27,10 @@ hostNetwork: false
 # The type of the Service for clients and call bridges: ClusterIP, NodePort or LoadBalancer.
 service: ClusterIP
 
+# The host name at which clients reach that Service, such as "xmpp.example.com". The certificate must name it. If empty, a pod that
+# stops asks its clients to reconnect instead of redirecting them.
+publicName: ""
+
 # The annotations of that Service, with which cloud providers configure their load balancers.
 serviceAnnotations: {}
 

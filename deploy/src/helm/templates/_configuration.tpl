@@ -3,6 +3,9 @@ trestle {
   domain = {{ required "domain: which XMPP domain is it to serve?" .Values.domain | quote }}
   node.name = ${POD}
   node.address = ${POD}.{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc
+  {{- with .Values.publicName }}
+  node.public-name = {{ quote . }}
+  {{- end }}
   turn.relay-address = ${ADDRESS}
   tls { key = tls.key, certificate = tls.crt }
   {{- with .Values.proxyProtocol }}

@@ -80,6 +80,7 @@ final class ChartTest {
                 "hostNetwork=true",
                 "service=LoadBalancer",
                 "storage.class=fast",
+                "publicName=xmpp.example.com",
                 "proxyProtocol[0]=10.0.128.0/24",
                 "serviceAnnotations.proxied=yes",
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
@@ -87,6 +88,7 @@ final class ChartTest {
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
         assertFalse(full.contains("kind: Secret"), "the certificate is there already");
         assertTrue(full.contains("proxy-protocol { client = [\"10.0.128.0/24\"], "), full);
+        assertTrue(full.contains("node.public-name = \"xmpp.example.com\""), full);
         assertTrue(full.contains("externalTrafficPolicy: Local"), full);
     }
 

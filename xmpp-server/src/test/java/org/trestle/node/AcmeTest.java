@@ -57,6 +57,7 @@ import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.ports.PublicNames;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
@@ -463,6 +464,13 @@ final class AcmeTest {
         assertEquals(1, count("replaces " + id));
         check(acme);
         assertEquals(2, count("newOrder"), "a window that stays in the past does not cause a loop");
+    }
+
+    @Test
+    void ordersThePublicNameOfANode() throws Exception {
+        new PublicNames(node.cluster()).publish("xmpp.example.org", new FrozenTimers());
+        check(startAcme(ChallengeType.AUTO));
+        assertTrue(issuedNames().contains("xmpp.example.org"), issuedNames()::toString);
     }
 
     @Test

@@ -5,11 +5,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.HostNames;
+import org.trestle.node.ports.PublicNames;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 
@@ -42,7 +44,7 @@ public final class AcmeNames {
 
     /**
      * Returns the names that the certificate should have: the configured ones or, by default, the domains without their
-     * own certificate and the nodes' host names. The contributed names follow in both cases.
+     * own certificate and each node's public name or host name. The contributed names follow in both cases.
      */
     List<String> wanted() {
         Set<String> names = new LinkedHashSet<>(configured());
@@ -55,7 +57,11 @@ public final class AcmeNames {
             settings.domains().stream()
                     .filter(domain -> domain.identity() == null)
                     .forEach(domain -> found.add(domain.name()));
-            cluster.status().peers().forEach(peer -> found.add(peer.client().host()));
+            PublicNames publicNames = new PublicNames(cluster);
+            cluster.status()
+                    .peers()
+                    .forEach(peer -> found.add(Objects.requireNonNullElse(
+                            publicNames.of(peer.id()), peer.client().host())));
             found.stream()
                     .filter(name -> !isAddress(name) && !isInternal(name))
                     .forEach(name -> names.add(HostNames.ascii(name)));
@@ -79,11 +85,15 @@ public final class AcmeNames {
     }
 
     /**
-     * Returns whether a name is an internal domain of a Jitsi Meet installation that an order should keep if the current
-     * certificate has it, because Jicofo may be verifying it.
+     * Returns whether an order should try to keep a name of the current certificate although it is not wanted. Jicofo
+     * may be verifying an internal domain of Jitsi Meet, and a call bridge the host name of a node.
      */
     boolean isRetained(String name) {
-        return config.names().isEmpty() && isJitsiSubdomain(name);
+        return config.names().isEmpty()
+                && (isJitsiSubdomain(name)
+                        || cluster.status().peers().stream()
+                                .anyMatch(peer ->
+                                        HostNames.ascii(peer.client().host()).equals(name)));
     }
 
     /** Returns whether a name is used only between programs, and is therefore not ordered unless it is configured. */

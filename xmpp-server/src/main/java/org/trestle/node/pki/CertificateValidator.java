@@ -3,6 +3,7 @@ package org.trestle.node.pki;
 import io.netty.util.NetUtil;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
@@ -14,13 +15,14 @@ import org.trestle.node.config.NodeConfig;
  * a trial handshake.
  *
  * @param tls the TLS provider of this node's ports
- * @param host the host name of this node; null if it has only an IP address, which CAs rarely certify
+ * @param host the public name or else the host name of this node; null if it has only an IP address, which CAs rarely certify
  */
 public record CertificateValidator(
         ServerTls.Provider tls, @Nullable String host) {
 
     public static CertificateValidator of(NodeConfig config) {
-        String host = config.node().client().host();
+        String host = Objects.requireNonNullElse(
+                config.node().publicName(), config.node().client().host());
         return new CertificateValidator(
                 config.tlsProvider(), NetUtil.createByteArrayFromIpAddressString(host) == null ? host : null);
     }
