@@ -153,6 +153,7 @@ final class NodeServices {
                         () -> changes.submit(xmpp::renew),
                         timers::now),
                 runtime.metrics);
+        acme.addNames(edges.store::namesWithoutCertificate);
         started.add("ACME client", acme);
     }
 }
