@@ -26,10 +26,12 @@ import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
+import org.trestle.xmpp.feature.muc.store.RaftRoomLog;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLedger;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
+import org.trestle.xmpp.feature.muc.store.RoomLog;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
 import org.trestle.xmpp.feature.muc.store.RoomServices;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -75,17 +77,14 @@ public final class MucFeature implements Feature {
         RoomLedger ledger = new RoomLedger(cluster.tables(), store, costModel);
         RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, site.registry());
         store.limits(new RoomLimits(cluster.tables(), store, quota));
-        RoomWriter writer = new RoomWriter(cluster.tables(), quota);
+        RoomLog log = new RaftRoomLog(cluster.tables(), store);
+        RoomWriter writer = new RoomWriter(log, quota);
         RoomCleanup cleanup = new RoomCleanup(site, store, ledger, writer);
         RoomBatcher deliveries = new RoomBatcher(timers::nanos, Runnable::run);
         RoomBroadcaster broadcaster =
                 new RoomBroadcaster(store, context.services().endpoints(), context.route(), deliveries);
         RoomCommitter committer = new RoomCommitter(
-                cluster.tables(),
-                router,
-                new RoomBatcher(timers::nanos, cluster.tables()::batch),
-                writer,
-                new RoomBacklog(site.registry()));
+                log, router, new RoomBatcher(timers::nanos, log::batch), writer, new RoomBacklog(site.registry()));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
@@ -114,12 +113,14 @@ public final class MucFeature implements Feature {
                 .items(asked -> services.of(asked).stream()
                         .map(domain -> new DiscoInfo.Item(domain, null, "Rooms"))
                         .toList());
-        context.untilClosed(cluster.tables().onBatchApplied(broadcaster::settled));
+
         context.services().endpoints().trackCommits(session -> lastNumber(store, session));
-        context.untilClosed(store.follow((live, events) -> {
-            broadcaster.broadcast(live, events);
-            cleanup.onEvents(live, events);
-        }));
+        context.untilClosed(log.follow(
+                (live, events) -> {
+                    broadcaster.broadcast(live, events);
+                    cleanup.onEvents(live, events);
+                },
+                broadcaster::settled));
         context.untilClosed(ledger.follow());
         context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);

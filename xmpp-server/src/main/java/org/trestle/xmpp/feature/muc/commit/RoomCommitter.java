@@ -15,6 +15,7 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.RoomLog;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.policy.CommitErrors;
@@ -22,7 +23,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Commits room changes to the log, and retries them after conflicts. A sender's next stanza waits until the sender's
+ * Commits room changes to the {@link RoomLog}, and retries them after conflicts. A sender's next stanza waits until the sender's
  * previous change has been committed, because it may depend on that change. Groupchat messages do not wait for each
  * other. All methods are called on the sender's event loop.
  */
@@ -49,7 +50,7 @@ public final class RoomCommitter {
 
     private static final CompletionStage<Void> NOTHING = CompletableFuture.completedFuture(null);
 
-    private final Tables tables;
+    private final RoomLog log;
     private final StanzaRouter router;
     private final RoomBatcher batcher;
     private final RoomWriter writer;
@@ -58,10 +59,10 @@ public final class RoomCommitter {
     private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
-            Tables tables, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklog backlog) {
+            RoomLog log, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklog backlog) {
         this.writer = writer;
         this.backlog = backlog;
-        this.tables = tables;
+        this.log = log;
         this.router = router;
         this.batcher = batcher;
     }
@@ -98,7 +99,7 @@ public final class RoomCommitter {
      */
     public void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         Runnable awaitAllNodes =
-                () -> tables.awaitAppliedEverywhere().whenComplete((there, lost) -> sender.runLater(done));
+                () -> log.awaitAppliedEverywhere().whenComplete((applied, failed) -> sender.runLater(done));
         enqueue(stanza, sender, decision, awaitAllNodes, this::catchUp);
     }
 
@@ -131,7 +132,7 @@ public final class RoomCommitter {
      */
     private void catchUp(
             Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {
-        tables.barrier()
+        log.catchUp()
                 .whenComplete((caughtUp, failed) ->
                         sender.runLater(() -> attempt(stanza, sender, decision, done, completed, 2)));
     }
@@ -146,7 +147,7 @@ public final class RoomCommitter {
         CompletionStage<Tables.Outcome> written;
         batcher.flush(sender.loop());
         try {
-            written = write(sender, decision, change -> writer.committed(change, sender.commit(tables, change)));
+            written = write(sender, decision, change -> log.append(change, sender));
         } catch (RoomException refused) {
             if (number == 1) {
                 catchUp(stanza, sender, decision, done, completed);
@@ -203,7 +204,7 @@ public final class RoomCommitter {
         CompletableFuture<Tables.Outcome> written = new CompletableFuture<>();
         batcher.add(sender.loop(), () -> {
             try {
-                writer.committed(change, sender.commit(tables, change)).whenComplete((outcome, failed) -> {
+                log.append(change, sender).whenComplete((outcome, failed) -> {
                     if (failed == null) {
                         written.complete(outcome);
                     } else {

@@ -1,0 +1,89 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+
+/**
+ * Orders all rooms in the cluster's Raft log. Events reach the nodes as a row, which is of no use once it has been applied. This class
+ * therefore follows a large event with a command that empties the row, and the last event of a room with one that deletes it.
+ * Events thus occupy no memory, and occupants can talk and leave when the budget is full.
+ */
+public final class RaftRoomLog implements RoomLog {
+    private final Tables tables;
+    private final RoomStore store;
+
+    public RaftRoomLog(Tables tables, RoomStore store) {
+        this.tables = tables;
+        this.store = store;
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> append(Change change) {
+        return withFollowUps(change, tables.commit(change));
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> append(Change change, Endpoint sender) {
+        return withFollowUps(change, sender.commit(tables, change));
+    }
+
+    @Override
+    public void batch(Runnable appends) {
+        tables.batch(appends);
+    }
+
+    @Override
+    public CompletionStage<?> catchUp() {
+        return tables.barrier();
+    }
+
+    @Override
+    public CompletionStage<?> awaitAppliedEverywhere() {
+        return tables.awaitAppliedEverywhere();
+    }
+
+    @Override
+    public Subscription follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle) {
+        Subscription idle = tables.onBatchApplied(onIdle);
+        Subscription changes = store.follow(onEvents);
+        return () -> {
+            idle.close();
+            changes.close();
+        };
+    }
+
+    /** Submits the commands that must follow a change which has just been submitted, and returns {@code outcome}. */
+    private CompletionStage<Tables.Outcome> withFollowUps(Change change, CompletionStage<Tables.Outcome> outcome) {
+        for (Change.Op op : change.ops()) {
+            if (!op.delete() && op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key())) {
+                // If one of these commands is lost, the next pass of RoomCleanup does the same.
+                if (deletesRoom(change, RoomStore.roomOf(op.key()))) {
+                    tables.commit(Change.of()
+                            .delete(RoomStore.ROOMS, RoomStore.roomOf(op.key()), Change.ABSENT)
+                            .delete(op.table(), op.key())
+                            .build());
+                } else if (op.value().length > RoomCostModel.MAX_STORED_EVENT_BYTES) {
+                    tables.commit(Change.of()
+                            .put(op.table(), op.key(), RoomWriter.NO_EVENTS)
+                            .build());
+                }
+            }
+        }
+        return outcome;
+    }
+
+    private static boolean deletesRoom(Change change, String room) {
+        for (Change.Op op : change.ops()) {
+            if (op.delete() && op.table().equals(RoomStore.ROOMS) && op.key().equals(room)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.xmpp.feature.muc.store;
+
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+
+/**
+ * Orders and commits the changes of rooms. A change consists of conditional writes to a room's state and the events that its
+ * occupants are to receive. An implementation must guarantee the following:
+ *
+ * <ul>
+ *   <li>A change is applied completely or not at all. It is not applied if a row that it was computed from has changed.
+ *   <li>Every node applies the changes of one room in the same order, and those submitted by one thread in the order of submission.
+ *   <li>A change that has been reported as applied survives the loss of any one node.
+ * </ul>
+ *
+ * <p>All methods are thread-safe.
+ */
+public interface RoomLog {
+    /** Submits a change on behalf of the service. The result completes when this node has applied or rejected it. */
+    CompletionStage<Tables.Outcome> append(Change change);
+
+    /**
+     * Submits a change on behalf of a client or component. It fails if another node has taken over the sender's session, so that it
+     * cannot overtake what the sender has sent since.
+     */
+    CompletionStage<Tables.Outcome> append(Change change, Endpoint sender);
+
+    /** Runs {@code appends} on the calling thread. The changes that it submits may be committed together. */
+    void batch(Runnable appends);
+
+    /** Completes when this node has applied every change that was committed before the call. */
+    CompletionStage<?> catchUp();
+
+    /** Completes when every reachable node has applied the changes that this node has applied. */
+    CompletionStage<?> awaitAppliedEverywhere();
+
+    /**
+     * Starts applying committed changes to this node's view of the rooms. Both callbacks run on the thread that applies the log.
+     *
+     * @param onEvents receives the events of each change, after the room has been updated
+     * @param onIdle runs when no further change is ready to be applied
+     */
+    Subscription follow(BiConsumer<LiveRoom, Row> onEvents, Runnable onIdle);
+}
