@@ -13,14 +13,15 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.protocol.ResultSetPage;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomQuery;
+import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlBytes;
 
@@ -92,8 +93,12 @@ public final class ArchiveFeature implements Feature, RoomExtension {
                 Condition.NOT_ACCEPTABLE,
                 "queryid is too long");
         List<ArchivedMessage> all = query.history();
-        ResultSetPage<ArchivedMessage> page =
-                ResultSetPage.of(request, all, ArchiveFilter.of(request, all), ArchivedMessage::id);
+        ResultSetPage<ArchivedMessage> page;
+        try {
+            page = ResultSetPage.of(request, all, ArchiveFilter.of(request, all), ArchivedMessage::id);
+        } catch (StanzaErrorException refused) {
+            throw new RoomException(refused.error());
+        }
         while (page.items().size() > 1 && bytes(page) > MAX_PAGE_BYTES) {
             page = page.atMost(page.items().size() - 1);
         }

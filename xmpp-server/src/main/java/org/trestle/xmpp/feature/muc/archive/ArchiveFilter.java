@@ -11,12 +11,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.protocol.ResultSetPage;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.form.Field.Kind;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /** Selects the messages that match an archive query (XEP-0313 4.1). */
@@ -47,7 +48,8 @@ final class ArchiveFilter {
         return form.child(ids).build();
     }
 
-    static Predicate<ArchivedMessage> of(Element query, List<ArchivedMessage> all) throws RoomException {
+    static Predicate<ArchivedMessage> of(Element query, List<ArchivedMessage> all)
+            throws RoomException, StanzaErrorException {
         Element x = query.child("x", DataForm.NAMESPACE);
         if (x == null) {
             return each -> true;
@@ -66,7 +68,8 @@ final class ArchiveFilter {
         return each -> conditions.values().stream().allMatch(condition -> condition.test(each));
     }
 
-    private static Predicate<ArchivedMessage> condition(Field field, List<String> ids) throws RoomException {
+    private static Predicate<ArchivedMessage> condition(Field field, List<String> ids)
+            throws RoomException, StanzaErrorException {
         String value = field.values().get(0);
         return switch (field.var()) {
             case DataForm.FORM_TYPE -> {

@@ -16,7 +16,9 @@ import org.trestle.xmpp.feature.muc.model.RoomRules;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /** Builds the service discovery replies of room services and rooms (XEP-0045 6, XEP-0030, XEP-0128). */
@@ -54,9 +56,17 @@ final class RoomDiscovery {
                 .sorted((one, other) ->
                         one.address().toString().compareTo(other.address().toString()))
                 .toList();
-        ResultSetPage<LiveRoom> page = ResultSetPage.of(
-                        request, listed, each -> true, each -> each.address().toString())
-                .atMost(MAX_PAGE_ROOMS);
+        ResultSetPage<LiveRoom> page;
+        try {
+            page = ResultSetPage.of(
+                            request,
+                            listed,
+                            each -> true,
+                            each -> each.address().toString())
+                    .atMost(MAX_PAGE_ROOMS);
+        } catch (StanzaErrorException refused) {
+            throw new RoomException(refused.error());
+        }
         Element.Builder query = Element.of("query", ITEMS);
         page.items()
                 .forEach(each -> query.child(Element.of("item", ITEMS)

@@ -1,11 +1,11 @@
-package org.trestle.xmpp.feature.muc.protocol;
+package org.trestle.xmpp.rsm;
 
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -23,7 +23,7 @@ public record ResultSetPage<T>(List<T> all, Function<T, String> id, int from, in
      * match as its boundary.
      */
     public static <T> ResultSetPage<T> of(Element query, List<T> known, Predicate<T> filter, Function<T, String> id)
-            throws RoomException {
+            throws StanzaErrorException {
         String after = text(query, "after");
         String before = text(query, "before");
         List<String> ids = known.stream().map(id).toList();
@@ -41,10 +41,12 @@ public record ResultSetPage<T>(List<T> all, Function<T, String> id, int from, in
     }
 
     /** Returns the index of an ID, or refuses the request if the ID is unknown. */
-    public static int indexOf(List<String> ids, String id) throws RoomException {
-        int indexOf = ids.indexOf(id);
-        RoomException.when(indexOf < 0, Condition.ITEM_NOT_FOUND, "no item with this ID exists");
-        return indexOf;
+    public static int indexOf(List<String> ids, String id) throws StanzaErrorException {
+        int index = ids.indexOf(id);
+        if (index < 0) {
+            throw new StanzaErrorException(Condition.ITEM_NOT_FOUND, "no item with this ID exists");
+        }
+        return index;
     }
 
     private static @Nullable String text(Element query, String name) {
@@ -53,14 +55,16 @@ public record ResultSetPage<T>(List<T> all, Function<T, String> id, int from, in
         return given == null ? null : given.text().trim();
     }
 
-    private static int number(Element query, String name, int defaultValue) throws RoomException {
+    private static int number(Element query, String name, int defaultValue) throws StanzaErrorException {
         String text = text(query, name);
         try {
             int number = text == null ? defaultValue : Integer.parseInt(text);
-            RoomException.when(number < 0, Condition.BAD_REQUEST, name + " must not be negative");
+            if (number < 0) {
+                throw new StanzaErrorException(Condition.BAD_REQUEST, name + " must not be negative");
+            }
             return number;
         } catch (NumberFormatException unreadable) {
-            throw new RoomException(Condition.BAD_REQUEST, name + " must be a number");
+            throw new StanzaErrorException(Condition.BAD_REQUEST, name + " must be a number");
         }
     }
 
