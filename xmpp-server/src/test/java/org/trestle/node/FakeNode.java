@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -15,11 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
@@ -31,20 +26,9 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.TableCallBridges;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
-import org.trestle.cluster.api.Membership;
-import org.trestle.cluster.api.MembershipException;
-import org.trestle.cluster.api.NodeAddress;
-import org.trestle.cluster.api.NodeBus;
-import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.StateFingerprint;
-import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalDirectory;
-import org.trestle.cluster.sim.LocalTables;
 import org.trestle.net.ServerTls;
 import org.trestle.node.acme.FakeAcme;
 import org.trestle.node.backup.BackupCommands;
@@ -115,13 +99,8 @@ import org.trestle.xmpp.server.RedirectTargets;
  * An in-process node with real tables, accounts and call bridges. Membership is faked and only reports what was
  * requested.
  */
-final class FakeNode implements XmppControl, Membership {
-    static final NodeId SELF = new NodeId("1f00000000000001");
-    static final NodeId SECOND = new NodeId("2f00000000000002");
-    static final NodeId GONE = new NodeId("4f00000000000004");
-    static final NodeId THIRD = new NodeId("3f00000000000003");
+final class FakeNode extends FakeMembership implements XmppControl {
 
-    private final LocalTables tables = new LocalTables();
     private final SecureRandom random = new CountingRandom();
     private final CallBridges callBridges = new TableCallBridges(tables, random);
     private final Accounts accounts = new TableAccounts(
@@ -170,7 +149,6 @@ final class FakeNode implements XmppControl, Membership {
     private final NodeStateManager changes;
     private NodeState state = NodeState.NEW;
     final FakeTurn turn = new FakeTurn(new TurnTables(tables, random), this);
-    ClusterStatus status = TestClusterStatuses.alone();
     private @Nullable String drainedTo;
     private DrainProgress remaining = new DrainProgress(3, 2, null, false);
 
@@ -198,8 +176,8 @@ final class FakeNode implements XmppControl, Membership {
         nodeFiles = new NodeFiles(config(data), new NodeConfig.Tls(null, null, null), files);
         snapshots(second);
         snapshots = snapshots(questions);
-        new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), new FakeCluster(second));
-        new ClusterRefusalQuery(new RelayEventLogger(System::currentTimeMillis), new FakeCluster(second));
+        new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), clusterOf(second));
+        new ClusterRefusalQuery(new RelayEventLogger(System::currentTimeMillis), clusterOf(second));
         support = support(data);
         syslog = FakeLog.of(changes);
     }
@@ -222,8 +200,8 @@ final class FakeNode implements XmppControl, Membership {
 
     private BackupCreator snapshots(NodeRpc node) {
         return new BackupCreator(
-                new FakeCluster(node),
-                new ClusterQuery(new FakeCluster(node)),
+                clusterOf(node),
+                new ClusterQuery(clusterOf(node)),
                 nodeFiles,
                 this::state,
                 Runnable::run,
@@ -231,16 +209,16 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     private ActivityMonitor watch(NodeRpc node) {
-        Cluster cluster = new FakeCluster(node);
+        Cluster cluster = clusterOf(node);
         return FakeWatch.of(cluster, new BridgeLocations(cluster, callBridges, settings()));
     }
 
     private DnsCommands.Dependencies dns(NodeRpc node) {
-        return zones.node(new FakeCluster(node), settings(), changes);
+        return zones.node(clusterOf(node), settings(), changes);
     }
 
     private BridgeProbe probe(NodeRpc node) {
-        Cluster cluster = new FakeCluster(node);
+        Cluster cluster = clusterOf(node);
         return FakeProbe.of(
                 new BridgeProbe.Parts(
                         cluster,
@@ -255,7 +233,7 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     private PortProbe ports(NodeRpc node) {
-        Cluster cluster = new FakeCluster(node);
+        Cluster cluster = clusterOf(node);
         return FakeProbe.doors(
                 new PortProbe.Parts(
                         cluster,
@@ -314,69 +292,11 @@ final class FakeNode implements XmppControl, Membership {
         }
         List<OnlineEndpoint> all = online.toList();
         DirectorySessionLister entries = new DirectorySessionLister(directory, accounts, callBridges, settings());
-        return new SessionQuery(new FakeCluster(node), entries, all::stream, journal, Runnable::run);
+        return new SessionQuery(clusterOf(node), entries, all::stream, journal, Runnable::run);
     }
 
-    private final class FakeCluster implements Cluster {
-        private final NodeRpc questions;
-
-        private FakeCluster(NodeRpc questions) {
-            this.questions = questions;
-        }
-
-        @Override
-        public NodeRpc rpc() {
-            return questions;
-        }
-
-        @Override
-        public NodeId self() {
-            return questions.equals(second) ? SECOND : SELF;
-        }
-
-        @Override
-        public Tables tables() {
-            return tables;
-        }
-
-        @Override
-        public Directory directory() {
-            return directory;
-        }
-
-        @Override
-        public NodeBus bus() {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public StateFingerprint fingerprint() {
-            return new StateFingerprint(40, "3b".repeat(32));
-        }
-
-        @Override
-        public ClusterStatus status() {
-            return status;
-        }
-
-        @Override
-        public boolean serving() {
-            return true;
-        }
-
-        @Override
-        public CompletionStage<Void> avoidLeadership(boolean on) {
-            if (on && status.peers().size() > 1) {
-                status = TestClusterStatuses.allUp(SECOND);
-            }
-            return CompletableFuture.completedFuture(null);
-        }
-
-        @Override
-        public Subscription onServing(Consumer<Boolean> listener) {
-            listener.accept(true);
-            return () -> {};
-        }
+    private Cluster clusterOf(NodeRpc rpc) {
+        return new FakeNodeCluster(rpc.equals(second) ? SECOND : SELF, rpc, directory, this);
     }
 
     SpaceServices spaces() {
@@ -430,7 +350,7 @@ final class FakeNode implements XmppControl, Membership {
                                 new PkiFileResolver(files, this::state),
                                 new CertificateValidator(ServerTls.Provider.AUTO, host))),
                 syslog,
-                FakeCertificateUses.of(cluster(), new FakeCluster(second)),
+                FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),
                 new FakeHostChecks(() -> hostFindings)));
         for (Capability each : all) {
@@ -470,7 +390,7 @@ final class FakeNode implements XmppControl, Membership {
     public void close() {}
 
     Cluster cluster() {
-        return new FakeCluster(questions);
+        return clusterOf(questions);
     }
 
     CallBridges callBridges() {
@@ -514,8 +434,8 @@ final class FakeNode implements XmppControl, Membership {
     }
 
     @Override
-    public void evacuate(@Nullable RedirectTargets remoteAlarms) {
-        remaining = remoteAlarms == null
+    public void evacuate(@Nullable RedirectTargets targets) {
+        remaining = targets == null
                 ? new DrainProgress(3, 2, null, false)
                 : new DrainProgress(2, 1, "cb1.example.com", true);
     }
@@ -548,77 +468,5 @@ final class FakeNode implements XmppControl, Membership {
                 certificate == null ? "self.key" : certificate.key(),
                 certificate == null ? "self.crt" : certificate.certificate(),
                 certificate == null ? null : certificate.bundle());
-    }
-
-    @Override
-    public CompletionStage<Void> initialize(Consumer<String> progress) {
-        if (status.clustered()) {
-            progress.accept("this node is a member of a cluster already");
-            return CompletableFuture.completedFuture(null);
-        }
-        progress.accept("making the cluster's certificate authority");
-        status = new ClusterStatus(
-                SELF,
-                true,
-                NodeRole.LEADER,
-                1,
-                SELF,
-                Duration.ofMillis(1500),
-                Instant.parse("2026-11-21T15:30:00.5Z"),
-                9,
-                List.of(TestClusterStatuses.peer(SELF, 1, true, Duration.ZERO)));
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public CompletionStage<Invitation> invite(Duration validity) {
-        return CompletableFuture.completedFuture(new Invitation(
-                "tr1-token", Instant.parse("2026-11-21T15:30:00Z").plus(validity)));
-    }
-
-    @Override
-    public CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress) {
-        progress.accept("asking " + member);
-        if (!dropData && tables.rows("callbridges").size() > 0) {
-            return CompletableFuture.failedFuture(
-                    new MembershipException("this node has of its own: 1 of callbridges. Repeat with --drop-data"));
-        }
-        status = TestClusterStatuses.three(NodeRole.FOLLOWER, SECOND, true);
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress) {
-        return nodes.size() > 1
-                ? join(nodes.get(0), "", true, progress)
-                : CompletableFuture.failedFuture(new MembershipException("this node is at 10.61.7.1:5290"));
-    }
-
-    @Override
-    public CompletionStage<Void> evacuate(
-            boolean force, Supplier<CompletionStage<Void>> silence, Consumer<String> progress) {
-        if (!force && status.role() == NodeRole.NO_QUORUM && status.notice() == null) {
-            return CompletableFuture.failedFuture(new MembershipException("this node has lost its cluster"));
-        }
-        boolean others = status.peers().size() > 1;
-        return (others ? silence.get() : CompletableFuture.<Void>completedFuture(null)).thenAccept(silent -> {
-            progress.accept("leaving");
-            status = TestClusterStatuses.alone();
-        });
-    }
-
-    @Override
-    public List<RemovedNode> removedNodes() {
-        return List.of(new RemovedNode(GONE, "xmpp4", Instant.parse("2026-11-20T08:00:00Z")));
-    }
-
-    @Override
-    public CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress) {
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public CompletionStage<Void> trust(String bundle) {
-        return CompletableFuture.completedFuture(null);
     }
 }

@@ -8,9 +8,7 @@ import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,7 +26,6 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.BufferListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
@@ -46,19 +43,17 @@ import org.trestle.xmpp.xml.Namespaces;
  * A client or component of a {@link TestCluster}. The stanzas that it receives are queued in order until the test
  * expects them.
  */
-final class Peer {
+final class Peer extends PeerInbox {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     volatile EventLoop loop;
     private final int number = NUMBERS.incrementAndGet();
-    private final BlockingQueue<Stanza> inbox = new LinkedBlockingQueue<>();
     private final CompletableFuture<@Nullable StreamError> ended = new CompletableFuture<>();
     private final BlockingQueue<Boolean> readings = new LinkedBlockingQueue<>();
-    volatile Jid jid;
     private volatile WebQuery query = WebQuery.NONE;
     final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
     private volatile @Nullable StreamListener listener;
-    private final AtomicBoolean heard = new AtomicBoolean();
+    private final AtomicBoolean hasSent = new AtomicBoolean();
     final BlockingQueue<Boolean> spaces = new LinkedBlockingQueue<>();
     volatile @Nullable Instant validUntil;
     private volatile boolean writable = true;
@@ -79,11 +74,11 @@ final class Peer {
 
     private int sent;
     /** The output that has not reached the socket while writes are blocked; null otherwise. */
-    private @Nullable List<Stanza> stuck;
+    private @Nullable List<Stanza> blockedOutput;
 
     Peer(EventLoop loop, Jid jid) {
+        super(jid);
         this.loop = loop;
-        this.jid = jid;
     }
 
     static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
@@ -138,17 +133,17 @@ final class Peer {
 
     /** Sends a whitespace keepalive. */
     Peer space() {
-        heard.set(true);
+        hasSent.set(true);
         return this;
     }
 
     Peer send(Stanza stanza) {
-        heard.set(true);
+        hasSent.set(true);
         loop.execute(() -> {
-            StreamListener above = listener;
+            StreamListener server = listener;
             if (!abandoned) {
-                assertNotNull(above);
-                above.stanza(stanza);
+                assertNotNull(server);
+                server.stanza(stanza);
                 droppedDuringDispatch |= abandoned;
             }
         });
@@ -187,70 +182,11 @@ final class Peer {
         return this;
     }
 
-    Stanza expect() throws Exception {
-        Stanza stanza = inbox.poll(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertNotNull(stanza, jid + " waited in vain");
-        return stanza;
-    }
-
     /** Returns the next stanza without waiting, or null if there is none. */
     @Nullable
     Stanza next() throws Exception {
         on(() -> true);
         return inbox.poll();
-    }
-
-    Message expectMessage(String body) throws Exception {
-        Message message = assertInstanceOf(Message.class, expect());
-        assertEquals(body, body(message));
-        return message;
-    }
-
-    /** Returns the body of the next message. */
-    String expectBody() throws Exception {
-        return body(assertInstanceOf(Message.class, expect()));
-    }
-
-    private static String body(Message message) {
-        Element element = message.child("body", Namespaces.CLIENT);
-        assertNotNull(element, message.content().xml());
-        return element.text();
-    }
-
-    Presence expectPresence(Presence.Type type, Jid from) throws Exception {
-        Presence presence = assertInstanceOf(Presence.class, expect());
-        assertEquals(type, presence.type(), presence::toString);
-        assertEquals(from, presence.from());
-        return presence;
-    }
-
-    /** Expects one presence of this type from each address, in any order. */
-    void expectPresences(Presence.Type type, Jid... from) throws Exception {
-        Set<Jid> came = new HashSet<>();
-        for (int i = 0; i < from.length; i++) {
-            Presence presence = assertInstanceOf(Presence.class, expect());
-            assertEquals(type, presence.type(), presence::toString);
-            came.add(presence.from());
-        }
-        assertEquals(Set.of(from), came);
-    }
-
-    Iq expectIq(Iq.Type type, String id) throws Exception {
-        Iq iq = assertInstanceOf(Iq.class, expect());
-        assertEquals(type, iq.type(), iq::toString);
-        assertEquals(id, iq.id());
-        return iq;
-    }
-
-    /** Expects an error with this condition from the recipient of the refused stanza. */
-    Stanza expectError(StanzaError.Condition condition, String from) throws Exception {
-        Stanza stanza = expect();
-        Element error = stanza.child("error", Namespaces.CLIENT);
-        assertNotNull(error, stanza::toString);
-        assertNotNull(error.child(condition.elementName(), Namespaces.STANZA_ERRORS), error::toString);
-        assertEquals(Jid.of(from), stanza.from());
-        assertEquals(jid, stanza.to());
-        return stanza;
     }
 
     /** Asserts that no stanza is pending, by pinging the server and expecting the response next. */
@@ -264,11 +200,6 @@ final class Peer {
                 Element.of("ping", "urn:xmpp:ping").build()));
         expectIq(Iq.Type.RESULT, id);
         return this;
-    }
-
-    /** Empties the inbox and returns the number of stanzas that it held. */
-    int drained() {
-        return inbox.drainTo(new ArrayList<>());
     }
 
     /** Waits for the stream to end, and returns its stream error or null if there was none. */
@@ -296,9 +227,9 @@ final class Peer {
     Peer writable(boolean now) throws Exception {
         writable = now;
         on(() -> {
-            StreamListener above = listener;
-            if (now && above != null) {
-                above.writable();
+            StreamListener server = listener;
+            if (now && server != null) {
+                server.writable();
             }
             return now;
         });
@@ -307,7 +238,7 @@ final class Peer {
 
     /** Keeps all further output from reaching the socket, until the connection breaks. */
     Peer blockWrites() throws Exception {
-        on(() -> stuck = new ArrayList<>());
+        on(() -> blockedOutput = new ArrayList<>());
         return this;
     }
 
@@ -329,7 +260,7 @@ final class Peer {
     /** Breaks the connection without ending the stream. */
     Peer breakConnection() throws Exception {
         on(() -> {
-            over(null, true);
+            terminate(null, true);
             return true;
         });
         on(() -> true);
@@ -340,7 +271,7 @@ final class Peer {
     Peer closeStream() throws Exception {
         on(() -> {
             endedItself = open;
-            over(null, false);
+            terminate(null, false);
             return true;
         });
         on(() -> true);
@@ -363,9 +294,9 @@ final class Peer {
     }
 
     StreamManagement management() {
-        StreamListener above = listener;
-        assertNotNull(above);
-        StreamManagement management = above.management();
+        StreamListener server = listener;
+        assertNotNull(server);
+        StreamManagement management = server.management();
         assertNotNull(management);
         return management;
     }
@@ -379,9 +310,9 @@ final class Peer {
     /** Sends a nonza and returns whether the server recognizes it. */
     boolean isNonzaHandled(Element element) throws Exception {
         return on(() -> {
-            StreamListener above = listener;
-            assertNotNull(above);
-            return above.nonza(element);
+            StreamListener server = listener;
+            assertNotNull(server);
+            return server.nonza(element);
         });
     }
 
@@ -425,7 +356,7 @@ final class Peer {
         return result;
     }
 
-    private void over(@Nullable StreamError error, boolean broken) {
+    private void terminate(@Nullable StreamError error, boolean broken) {
         if (open) {
             open = false;
             if (buffers != null) {
@@ -437,11 +368,11 @@ final class Peer {
                 if (watch != null) {
                     watch.connectionClosed();
                 }
-                StreamListener above = listener;
-                if (above != null && broken) {
-                    above.broken();
-                } else if (above != null) {
-                    above.closed();
+                StreamListener server = listener;
+                if (server != null && broken) {
+                    server.broken();
+                } else if (server != null) {
+                    server.closed();
                 }
             });
         }
@@ -507,8 +438,8 @@ final class Peer {
                 unread += stanza.payload().length;
                 buffers.directOutput(unread);
             }
-            if (stuck != null) {
-                return stuck.add(stanza);
+            if (blockedOutput != null) {
+                return blockedOutput.add(stanza);
             }
             if (watch != null) {
                 loop.execute(() -> watch.written(count)); // Like a real stream, flush at the end of the iteration.
@@ -538,7 +469,7 @@ final class Peer {
 
         @Override
         public boolean receivedSinceLastCheck() {
-            return heard.getAndSet(false);
+            return hasSent.getAndSet(false);
         }
 
         @Override
@@ -553,21 +484,21 @@ final class Peer {
 
         @Override
         public void close(@Nullable StreamError error) {
-            over(error, false);
+            terminate(error, false);
         }
 
         @Override
         public void drop() {
             abandoned = true;
             listener = null;
-            over(null, false);
+            terminate(null, false);
         }
 
         @Override
         public void abandon(StreamError error) {
             abandoned = true;
             listener = null;
-            over(error, false);
+            terminate(error, false);
         }
     }
 }

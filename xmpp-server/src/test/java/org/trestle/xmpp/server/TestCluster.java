@@ -14,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -25,10 +24,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.TableAccounts;
@@ -74,9 +71,6 @@ final class TestCluster implements AutoCloseable {
      * back.
      */
     private static final int HOPS = 6;
-
-    /** The bytes in flight on a link at which its senders are paused. */
-    private static final int CONGESTED_BYTES = 256 * 1024;
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(3, LocalIoHandler.newFactory());
     private final EventLoopGroup busLoops = new MultiThreadIoEventLoopGroup(2, LocalIoHandler.newFactory());
@@ -215,8 +209,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** One server. */
-    final class Node implements Cluster, NodeBus {
-        final NodeId id;
+    final class Node extends TestNodeBus implements Cluster {
         final ReplicatedLog end;
         final StateTables tables;
         final StateDirectory directory;
@@ -232,41 +225,18 @@ final class TestCluster implements AutoCloseable {
         /** The refused logins that were reported to the operator. */
         final List<String> refusals = new CopyOnWriteArrayList<>();
 
-        final List<EventLoop> lanes = List.of(busLoops.next(), busLoops.next());
         private final List<Consumer<Boolean>> servingListeners = new CopyOnWriteArrayList<>();
-        private final List<Runnable> waitingForWritable = new CopyOnWriteArrayList<>();
-        private volatile BiConsumer<NodeId, ByteBuf> receiver = (node, frame) -> {};
-        private final AtomicLong inFlightBytes = new AtomicLong();
-        private final List<Runnable> jam = new ArrayList<>();
-        private boolean jammed;
-        private volatile Consumer<ReturnedFrame> returnHandler = back -> {};
-        private final List<ReturnedFrame> unacknowledged = new CopyOnWriteArrayList<>();
-        volatile boolean dead;
-        /** Whether barriers on this node never complete, as if its peers had stopped acknowledging frames. */
-        volatile boolean barriersBlocked;
-
-        /** Whether this node's standby has stopped acknowledging replication frames. */
-        volatile boolean standbyAcksBlocked;
-        /**
-         * Whether this node keeps delivered frames as unacknowledged, so that they are returned if their destination is
-         * lost.
-         */
-        volatile boolean keepsDeliveredFrames;
-        /** Selects the outgoing frames that are silently dropped. */
-        volatile Predicate<ByteBuf> dropsFrames = frame -> false;
 
         /** How long the other nodes have received nothing from this one. */
         volatile Duration silence = Duration.ZERO;
 
-        volatile boolean cutOff;
-        volatile boolean congested;
         volatile boolean serving = true;
         volatile boolean leads;
         /** How often this node has sent an RPC or registered an RPC handler. */
         final AtomicInteger questions = new AtomicInteger();
 
         private Node(int index, SessionLimits limits) throws Exception {
-            id = new NodeId("00000000000000a" + (index + 1));
+            super(new NodeId("00000000000000a" + (index + 1)), List.of(busLoops.next(), busLoops.next()), frames);
             end = log.end(id);
             state = log.join(id);
             ApplyBarrier others = log::everywhere;
@@ -345,147 +315,17 @@ final class TestCluster implements AutoCloseable {
                     .index();
         }
 
-        void congested(boolean now) {
-            congested = now;
-            if (!now) {
-                wakeWaiting();
-            }
-        }
-
-        /** Holds back the frames that other nodes send to this one, or releases them in order. */
-        void jammed(boolean now) {
-            synchronized (jam) {
-                jammed = now;
-                if (!now) {
-                    jam.forEach(Runnable::run);
-                    jam.clear();
-                }
-            }
-        }
-
-        private void arriving(Runnable arrival) {
-            synchronized (jam) {
-                if (jammed) {
-                    jam.add(arrival);
-                } else {
-                    arrival.run();
-                }
-            }
-        }
-
-        private void wakeWaiting() {
-            for (Runnable task : waitingForWritable) {
-                if (waitingForWritable.remove(task)) {
-                    task.run();
-                }
-            }
-        }
-
-        /** Returns the unacknowledged frames that this node has sent to the lost node. */
-        void onReturned(NodeId lost) {
-            for (ReturnedFrame back : unacknowledged) {
-                if (back.node().equals(lost) && unacknowledged.remove(back)) {
-                    returnHandler.accept(back);
-                    back.frame().release();
-                }
-            }
+        @Override
+        ReturnedFrame returned(NodeId destination, ByteBuf frame) {
+            return new ReturnedFrame(destination, frame, timers.now(), directory.appliedIndex());
         }
 
         @Override
-        public void onReturned(@Nullable Consumer<ReturnedFrame> to) {
-            returnHandler = to == null ? back -> {} : to;
-        }
-
-        /** Keeps the frame until the test has it returned, regardless of whether this node is serving. */
-        @Override
-        public boolean holdUntilServing(ByteBuf frame) {
-            unacknowledged.add(new ReturnedFrame(id, frame, timers.now(), directory.appliedIndex()));
-            return true;
-        }
-
-        private Node other(NodeId node) {
+        Node other(NodeId node) {
             return nodes.stream()
                     .filter(candidate -> candidate.id.equals(node))
                     .findFirst()
                     .orElseThrow();
-        }
-
-        @Override
-        public SendResult sendOrQueue(NodeId node, ByteBuf frame) {
-            if (dead || !other(node).dead) {
-                return send(node, frame);
-            }
-            unacknowledged.add(new ReturnedFrame(node, frame, timers.now(), directory.appliedIndex()));
-            return SendResult.SENT;
-        }
-
-        @Override
-        public SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable had) {
-            SendResult verdict = sendOrQueue(node, frame);
-            if (!standbyAcksBlocked && !loop().isShuttingDown()) {
-                loop().execute(had);
-            }
-            return verdict;
-        }
-
-        @Override
-        public SendResult send(NodeId node, ByteBuf frame) {
-            Node target = other(node);
-            if (dropsFrames.test(frame)) {
-                frame.release();
-                return SendResult.SENT;
-            }
-            if (target.cutOff) {
-                unacknowledged.add(new ReturnedFrame(node, frame, timers.now(), directory.appliedIndex()));
-                return SendResult.SENT;
-            }
-            if (dead || target.dead) {
-                frame.release();
-                return SendResult.UNREACHABLE;
-            }
-            if (keepsDeliveredFrames) {
-                unacknowledged.add(new ReturnedFrame(node, frame.copy(), timers.now(), directory.appliedIndex()));
-            }
-            frames.incrementAndGet();
-            int size = frame.readableBytes();
-            long waiting = inFlightBytes.addAndGet(size);
-            EventLoop lane =
-                    target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
-            target.arriving(() -> lane.execute(() -> {
-                if (!target.dead) {
-                    target.receiver.accept(id, frame);
-                }
-                frame.release();
-                if (inFlightBytes.addAndGet(-size) < CONGESTED_BYTES && !congested) {
-                    wakeWaiting();
-                }
-            }));
-            return congested || waiting > CONGESTED_BYTES ? SendResult.CONGESTED : SendResult.SENT;
-        }
-
-        @Override
-        public void onWritable(NodeId node, Runnable task) {
-            waitingForWritable.add(task);
-            if (!congested && inFlightBytes.get() < CONGESTED_BYTES) {
-                wakeWaiting();
-            }
-        }
-
-        @Override
-        public void onAcknowledged(Runnable task) {
-            if (!barriersBlocked) {
-                task.run();
-            }
-        }
-
-        @Override
-        public void whenDrained(NodeId node, Runnable task) {
-            arriving(() -> lanes.get(0).execute(() -> lanes.get(1).execute(task)));
-        }
-
-        @Override
-        public void receive(BiConsumer<NodeId, ByteBuf> receiver) {
-            this.receiver = receiver;
         }
 
         @Override

@@ -1,0 +1,212 @@
+package org.trestle.xmpp.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+
+/** The in-memory bus of one node of a {@link TestCluster}, with switches that inject faults. */
+abstract class TestNodeBus implements NodeBus {
+    /** The bytes in flight on a link at which its senders are paused. */
+    private static final int CONGESTED_BYTES = 256 * 1024;
+
+    final NodeId id;
+
+    final List<EventLoop> lanes;
+
+    private final List<Runnable> waitingForWritable = new CopyOnWriteArrayList<>();
+
+    private volatile BiConsumer<NodeId, ByteBuf> receiver = (node, frame) -> {};
+
+    private final AtomicLong inFlightBytes = new AtomicLong();
+
+    private final List<Runnable> jam = new ArrayList<>();
+
+    private boolean jammed;
+
+    private volatile Consumer<ReturnedFrame> returnHandler = back -> {};
+
+    private final List<ReturnedFrame> unacknowledged = new CopyOnWriteArrayList<>();
+
+    volatile boolean dead;
+
+    /** Whether barriers on this node never complete, as if its peers had stopped acknowledging frames. */
+    volatile boolean barriersBlocked;
+
+    /** Whether this node's standby has stopped acknowledging replication frames. */
+    volatile boolean standbyAcksBlocked;
+
+    /**
+     * Whether this node keeps delivered frames as unacknowledged, so that they are returned if their destination is
+     * lost.
+     */
+    volatile boolean keepsDeliveredFrames;
+
+    /** Selects the outgoing frames that are silently dropped. */
+    volatile Predicate<ByteBuf> dropsFrames = frame -> false;
+
+    volatile boolean cutOff;
+
+    volatile boolean congested;
+
+    private final AtomicLong frames;
+
+    /** @param frames counts the frames that the whole cluster has sent */
+    TestNodeBus(NodeId id, List<EventLoop> lanes, AtomicLong frames) {
+        this.id = id;
+        this.lanes = lanes;
+        this.frames = frames;
+    }
+
+    abstract TestNodeBus other(NodeId node);
+
+    @Override
+    public abstract EventExecutor loop();
+
+    /** Stamps a frame with the current time and log index, for the case that it is returned to this node. */
+    abstract ReturnedFrame returned(NodeId destination, ByteBuf frame);
+
+    void congested(boolean now) {
+        congested = now;
+        if (!now) {
+            wakeWaiting();
+        }
+    }
+
+    /** Holds back the frames that other nodes send to this one, or releases them in order. */
+    void jammed(boolean now) {
+        synchronized (jam) {
+            jammed = now;
+            if (!now) {
+                jam.forEach(Runnable::run);
+                jam.clear();
+            }
+        }
+    }
+
+    private void arriving(Runnable arrival) {
+        synchronized (jam) {
+            if (jammed) {
+                jam.add(arrival);
+            } else {
+                arrival.run();
+            }
+        }
+    }
+
+    private void wakeWaiting() {
+        for (Runnable task : waitingForWritable) {
+            if (waitingForWritable.remove(task)) {
+                task.run();
+            }
+        }
+    }
+
+    /** Returns the unacknowledged frames that this node has sent to the lost node. */
+    void onReturned(NodeId lost) {
+        for (ReturnedFrame back : unacknowledged) {
+            if (back.node().equals(lost) && unacknowledged.remove(back)) {
+                returnHandler.accept(back);
+                back.frame().release();
+            }
+        }
+    }
+
+    @Override
+    public void onReturned(@Nullable Consumer<ReturnedFrame> to) {
+        returnHandler = to == null ? back -> {} : to;
+    }
+
+    /** Keeps the frame until the test has it returned, regardless of whether this node is serving. */
+    @Override
+    public boolean holdUntilServing(ByteBuf frame) {
+        unacknowledged.add(returned(id, frame));
+        return true;
+    }
+
+    @Override
+    public SendResult sendOrQueue(NodeId node, ByteBuf frame) {
+        if (dead || !other(node).dead) {
+            return send(node, frame);
+        }
+        unacknowledged.add(returned(node, frame));
+        return SendResult.SENT;
+    }
+
+    @Override
+    public SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged) {
+        SendResult result = sendOrQueue(node, frame);
+        if (!standbyAcksBlocked && !loop().isShuttingDown()) {
+            loop().execute(acknowledged);
+        }
+        return result;
+    }
+
+    @Override
+    public SendResult send(NodeId node, ByteBuf frame) {
+        TestNodeBus target = other(node);
+        if (dropsFrames.test(frame)) {
+            frame.release();
+            return SendResult.SENT;
+        }
+        if (target.cutOff) {
+            unacknowledged.add(returned(node, frame));
+            return SendResult.SENT;
+        }
+        if (dead || target.dead) {
+            frame.release();
+            return SendResult.UNREACHABLE;
+        }
+        if (keepsDeliveredFrames) {
+            unacknowledged.add(returned(node, frame.copy()));
+        }
+        frames.incrementAndGet();
+        int size = frame.readableBytes();
+        long waiting = inFlightBytes.addAndGet(size);
+        EventLoop lane = target.lanes.get(Math.floorMod(Thread.currentThread().hashCode(), 2));
+        target.arriving(() -> lane.execute(() -> {
+            if (!target.dead) {
+                target.receiver.accept(id, frame);
+            }
+            frame.release();
+            if (inFlightBytes.addAndGet(-size) < CONGESTED_BYTES && !congested) {
+                wakeWaiting();
+            }
+        }));
+        return congested || waiting > CONGESTED_BYTES ? SendResult.CONGESTED : SendResult.SENT;
+    }
+
+    @Override
+    public void onWritable(NodeId node, Runnable task) {
+        waitingForWritable.add(task);
+        if (!congested && inFlightBytes.get() < CONGESTED_BYTES) {
+            wakeWaiting();
+        }
+    }
+
+    @Override
+    public void onAcknowledged(Runnable task) {
+        if (!barriersBlocked) {
+            task.run();
+        }
+    }
+
+    @Override
+    public void whenDrained(NodeId node, Runnable task) {
+        arriving(() -> lanes.get(0).execute(() -> lanes.get(1).execute(task)));
+    }
+
+    @Override
+    public void receive(BiConsumer<NodeId, ByteBuf> receiver) {
+        this.receiver = receiver;
+    }
+}
