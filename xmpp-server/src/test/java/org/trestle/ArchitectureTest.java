@@ -1,15 +1,34 @@
 package org.trestle;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.trestle.architecture.ArchitectureRules;
 
 final class ArchitectureTest {
     private static final String MUC = "org.trestle.xmpp.feature.muc";
     private static final String STREAM = "org.trestle.xmpp.stream";
+    private static final String XMPP = "org.trestle.xmpp.";
+
+    /** The packages of the XMPP server, lowest first. None may import one that is listed after it. */
+    private static final List<String> LAYERS = List.of(
+            "stream..",
+            "policy",
+            "endpoint",
+            "session",
+            "session.binding",
+            "sm",
+            "route.bus",
+            "replication",
+            "route.delivery",
+            "route.component",
+            "route",
+            "component",
+            "feature..",
+            "server");
 
     @Test
-    void keepsTheHouseRules() {
-        ArchitectureRules.of("org.trestle")
+    void followsTheArchitectureRules() {
+        ArchitectureRules rules = ArchitectureRules.of("org.trestle")
                 .hasNoCycles()
                 .neverSleeps()
                 .neverBlocks("org.trestle.node..")
@@ -33,12 +52,15 @@ final class ArchitectureTest {
                 .keepsOut(STREAM + ".transport.tcp", STREAM + ".transport.websocket", STREAM + ".transport.bosh")
                 .keepsOut(MUC + ".protocol", MUC + ".model", MUC + ".store", MUC + ".delivery", MUC + ".commit")
                 .keepsOut(MUC + ".delivery", MUC + ".model", MUC + ".store", MUC + ".protocol", MUC + ".maintenance")
-                .keepsOut("org.trestle.xmpp.session..", "org.trestle.xmpp.stream..")
-                .keepsOut("org.trestle.xmpp.route..", "org.trestle.xmpp.stream..", "org.trestle.xmpp.session..")
-                .keepsOut(
-                        "org.trestle.xmpp.feature..",
-                        "org.trestle.xmpp.route..",
-                        "org.trestle.xmpp.session..",
-                        "org.trestle.xmpp.stream..");
+                .holds(FeatureStorageRule.tablesOnlyInStorageClasses());
+        for (int i = 1; i < LAYERS.size(); i++) {
+            rules.keepsOut(
+                    XMPP + LAYERS.get(i),
+                    LAYERS.subList(0, i).stream().map(lower -> XMPP + lower).toArray(String[]::new));
+        }
+        // Routing and features reach stream management and replication only through the interfaces of session.
+        rules.confines(XMPP + "sm", XMPP + "sm", XMPP + "replication", XMPP + "server")
+                .confines(XMPP + "replication", XMPP + "replication", XMPP + "server")
+                .keepsOut(XMPP + "route.delivery", XMPP + "feature..", XMPP + "component", XMPP + "replication");
     }
 }

@@ -158,15 +158,6 @@ final class Peer extends PeerInbox {
         return message(Message.Type.CHAT, to.toString(), body);
     }
 
-    static org.trestle.xmpp.stanza.Payload body(String text) {
-        return Message.of(
-                        Message.Type.CHAT,
-                        null,
-                        null,
-                        Element.of("body", Namespaces.CLIENT).text(text).build())
-                .content();
-    }
-
     /** Sends initial presence and waits until the server reflects it, which shows that it has taken effect. */
     Peer available(int priority) throws Exception {
         send(Presence.of(

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -44,6 +45,15 @@ abstract class PeerInbox {
     /** Returns the body of the next message. */
     String expectBody() throws Exception {
         return body(assertInstanceOf(Message.class, expect()));
+    }
+
+    static Payload body(String text) {
+        return Message.of(
+                        Message.Type.CHAT,
+                        null,
+                        null,
+                        Element.of("body", Namespaces.CLIENT).text(text).build())
+                .content();
     }
 
     private static String body(Message message) {

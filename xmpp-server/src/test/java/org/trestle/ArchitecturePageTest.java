@@ -1,0 +1,79 @@
+package org.trestle;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the classes and members which the architecture page names in backticks exist. */
+final class ArchitecturePageTest {
+    private static final Path PAGE = Path.of("../docs/contributing/architecture.md");
+    private static final List<String> MODULES =
+            List.of("cluster", "component-auth", "turn-relay", "xmpp-server", "deploy");
+
+    /** Matches {@code Router}, {@code Endpoint.commit} and {@code Features.all()}. */
+    private static final Pattern REFERENCE = Pattern.compile("`([A-Z]\\w*[a-z]\\w*)(?:\\.(\\w+))?(?:\\(\\))?`");
+
+    private final Map<String, List<Path>> sources = new HashMap<>();
+
+    @BeforeEach
+    void findSources() throws IOException {
+        for (String module : MODULES) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module, "src"))) {
+                files.filter(file -> file.toString().endsWith(".java"))
+                        .forEach(file -> sources.computeIfAbsent(
+                                        file.getFileName().toString(), name -> new ArrayList<>())
+                                .add(file));
+            }
+        }
+    }
+
+    @Test
+    void everyNamedClassAndMemberExists() throws IOException {
+        String page = Files.readString(PAGE);
+        assertTrue(REFERENCE.matcher(page).results().count() > 50, "the page should name many classes");
+        assertEquals(List.of(), unknownNames(page), "update " + PAGE);
+    }
+
+    @Test
+    void unknownNamesAreReported() throws IOException {
+        assertEquals(
+                List.of("`NoSuchRouter`", "`Router.noSuchMethod()`"),
+                unknownNames("`Router` `NoSuchRouter` `Router.route` `Router.noSuchMethod()` `xmpp.route`"));
+    }
+
+    private List<String> unknownNames(String text) throws IOException {
+        List<String> unknown = new ArrayList<>();
+        Matcher reference = REFERENCE.matcher(text);
+        while (reference.find()) {
+            if (!exists(reference.group(1), reference.group(2))) {
+                unknown.add(reference.group());
+            }
+        }
+        return unknown;
+    }
+
+    private boolean exists(String type, @Nullable String member) throws IOException {
+        for (Path source : sources.getOrDefault(type + ".java", List.of())) {
+            if (member == null
+                    || Pattern.compile(" " + member + "\\b *[(={;,<]")
+                            .matcher(Files.readString(source))
+                            .find()) {
+                return true;
+            }
+        }
+        return false;
+    }
+}
