@@ -139,7 +139,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     @Override
-    public void skipped(StanzaSource source) {
+    public void recordSkipped(StanzaSource source) {
         unwritten.skip(source);
         components.delivery().sendReceipts();
     }
@@ -185,7 +185,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
      * Ends the stream gracefully, after every node has applied its removal from the directory; see {@link #closeGracefully}.
      * Thread-safe.
      */
-    void leave(StreamError error) {
+    void closeAfterDrain(StreamError error) {
         onLoop(() -> {
             closeGracefully(error);
             removedFromDirectory = true;
@@ -204,7 +204,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
             components.delivery().componentDisconnected(domain.domain());
         }
         finish();
-        components.ended(this);
+        components.removeClosed(this);
     }
 
     @Override

@@ -31,16 +31,16 @@ public final class ComponentDrainer {
     private final Cluster cluster;
     private final Endpoints endpoints;
     private final Timers timers;
-    private final StreamRedirector referrals;
+    private final StreamRedirector redirector;
     private final Set<String> redirected = new HashSet<>();
     private volatile @Nullable String moving;
-    private long since;
+    private long redirectedAtNanos;
 
-    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Timers timers, StreamRedirector referrals) {
+    public ComponentDrainer(Cluster cluster, Endpoints endpoints, Timers timers, StreamRedirector redirector) {
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.timers = timers;
-        this.referrals = referrals;
+        this.redirector = redirector;
     }
 
     /** Returns the redirected component that has not reached another node yet, or null. Thread-safe. */
@@ -52,11 +52,11 @@ public final class ComponentDrainer {
     public void step() {
         String last = moving;
         if (last != null) {
-            boolean late = timers.nanos() - since > RECONNECT_TIMEOUT.toNanos();
-            if (!isConnectedElsewhere(last) && !late) {
+            boolean timedOut = timers.nanos() - redirectedAtNanos > RECONNECT_TIMEOUT.toNanos();
+            if (!isConnectedElsewhere(last) && !timedOut) {
                 return;
             }
-            if (late) {
+            if (timedOut) {
                 LOG.warn(
                         "component={} was redirected but has not connected to another node; check that it is "
                                 + "configured with their addresses",
@@ -64,12 +64,12 @@ public final class ComponentDrainer {
             }
             moving = null;
         }
-        ComponentConnection next = referrals.hasTargets() ? next() : null;
+        ComponentConnection next = redirector.hasTargets() ? next() : null;
         if (next != null) {
             String domain = next.address().domain();
             redirected.add(domain);
             moving = domain;
-            since = timers.nanos();
+            redirectedAtNanos = timers.nanos();
             redirect(next);
         }
     }
@@ -109,11 +109,12 @@ public final class ComponentDrainer {
     private void redirect(ComponentConnection connection) {
         String domain = connection.address().domain();
         LOG.info("component={} is being redirected to another node", domain);
-        CompletionStage<Void> known = cluster.directory()
+        CompletionStage<Void> removed = cluster.directory()
                 .detach(domain, connection.id())
                 .thenCompose(done -> cluster.tables().awaitAppliedEverywhere());
-        known.whenComplete((done, failed) -> timers.after(
+        removed.whenComplete((done, failed) -> timers.after(
                 IN_FLIGHT_GRACE,
-                () -> connection.leave(referrals.next(connection.stream().connectionPeer()))));
+                () -> connection.closeAfterDrain(
+                        redirector.next(connection.stream().connectionPeer()))));
     }
 }

@@ -111,14 +111,14 @@ public final class Components implements ComponentHost, AutoCloseable {
                             + String.join(", ", new TreeSet<>(names.domains().all())) + ")");
             return refused(StreamError.Condition.HOST_UNKNOWN, "a call bridge connects as name.domain");
         }
-        HandshakeResult verdict = names.callBridges().check(name, streamId, digest);
-        if (!(verdict instanceof HandshakeResult.Accepted)) {
+        HandshakeResult authentication = names.callBridges().check(name, streamId, digest);
+        if (!(authentication instanceof HandshakeResult.Accepted)) {
             ClusterStatus status = cluster.status();
-            String explanation = verdict.description();
+            String explanation = authentication.description();
             reportRefusal(
                     stream,
                     domain,
-                    verdict.label(),
+                    authentication.label(),
                     explanation + (explanation.endsWith(".") ? "" : ".") + " Nodes agree: " + status.votersUp() + "/"
                             + status.voters() + ".");
             return refused(StreamError.Condition.NOT_AUTHORIZED, null);
@@ -172,7 +172,7 @@ public final class Components implements ComponentHost, AutoCloseable {
     }
 
     /** Unregisters a closed connection. Called once per connection, on its event loop. */
-    void ended(ComponentConnection connection) {
+    void removeClosed(ComponentConnection connection) {
         endpoints.remove(connection);
         count.decrementAndGet();
         LOG.info(
@@ -212,7 +212,7 @@ public final class Components implements ComponentHost, AutoCloseable {
     }
 
     /** Ends all connections with this error. */
-    public void end(StreamError error) {
+    public void endAll(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ComponentConnection) {
                 endpoint.close(error);

@@ -41,13 +41,13 @@ final class Backpressure {
         return paused;
     }
 
-    void hold(Object holder) {
+    void requestPause(Object holder) {
         if (holders.put(holder, context.nanos()) == null && !paused) {
             pause();
         }
     }
 
-    void release(Object holder) {
+    void withdrawPause(Object holder) {
         if (holders.remove(holder) != null && holders.isEmpty()) {
             resume();
         }
@@ -56,7 +56,7 @@ final class Backpressure {
     /**
      * Removes pause requests made before {@code nanos}, because another node's request to resume reading can be lost.
      */
-    void expireHoldsBefore(long nanos) {
+    void expireRequestsBefore(long nanos) {
         if (!holders.isEmpty() && holders.values().removeIf(since -> since - nanos < 0) && holders.isEmpty()) {
             resume();
         }
@@ -66,19 +66,20 @@ final class Backpressure {
     void clear() {
         holders.clear();
         paused = false;
-        cancel();
+        cancelTimer();
     }
 
     private void pause() {
         updateAllowance();
         // A shorter pause is not worth changing the socket's interest set twice.
         if (allowanceNanos < maxPauseNanos / REPLENISH_DIVISOR) {
-            context.meters().notHeld();
+            context.meters().pauseSkipped();
             return;
         }
         paused = true;
-        context.meters().held();
-        pauseTimer = context.timers().after(Duration.ofNanos(allowanceNanos), () -> endpoint.onLoop(this::expired));
+        context.meters().senderPaused();
+        pauseTimer =
+                context.timers().after(Duration.ofNanos(allowanceNanos), () -> endpoint.onLoop(this::onPauseTimeout));
         endpoint.setReading(false);
     }
 
@@ -86,11 +87,11 @@ final class Backpressure {
      * Ends the pause if the allowance is used up. A timer that fires despite its cancellation finds time left and does
      * nothing.
      */
-    private void expired() {
+    private void onPauseTimeout() {
         if (paused) {
             updateAllowance();
             if (allowanceNanos <= 0) {
-                context.meters().holdExpired();
+                context.meters().pauseExpired();
                 resume();
             }
         }
@@ -100,7 +101,7 @@ final class Backpressure {
         if (paused) {
             updateAllowance();
             paused = false;
-            cancel();
+            cancelTimer();
             endpoint.setReading(true);
         }
     }
@@ -114,7 +115,7 @@ final class Backpressure {
                 : Math.min(maxPauseNanos, allowanceNanos + elapsed / REPLENISH_DIVISOR);
     }
 
-    private void cancel() {
+    private void cancelTimer() {
         Timers.Timer timer = pauseTimer;
         pauseTimer = null;
         if (timer != null) {

@@ -42,7 +42,7 @@ final class CongestionTracker {
             return true;
         }
         inFlightBytes.addAndGet(-size);
-        context.meters().full();
+        context.meters().queueFull();
         return false;
     }
 
@@ -80,21 +80,21 @@ final class CongestionTracker {
         excess += stanza.footprint();
         boolean fits = excess <= context.limits().maxExcessBytes();
         if (!fits) {
-            context.meters().full();
+            context.meters().queueFull();
         }
         return fits;
     }
 
     /** Called after each write. If the endpoint is congested, the source of the stanza is paused, at most once. */
-    void written(@Nullable StanzaSource source) {
+    void afterWrite(@Nullable StanzaSource source) {
         if (!slow && !endpoint.isKeepingUp()) {
             slow = true;
             slowSinceNanos = context.nanos();
-            context.meters().slow();
+            context.meters().slowReader();
         }
         if (slow || inFlightBytes.get() > PAUSE_THRESHOLD_BYTES) {
             if (source != null && pausedSources.add(source)) {
-                source.hold(endpoint);
+                source.pauseReading(endpoint);
             }
         } else {
             resumeIfCleared();
@@ -109,7 +109,7 @@ final class CongestionTracker {
     }
 
     /** Resumes all paused senders, because the peer is reading again or has disconnected. */
-    void end() {
+    void clear() {
         slow = false;
         excess = 0;
         resumeSources();
@@ -117,7 +117,7 @@ final class CongestionTracker {
 
     void resumeSources() {
         for (StanzaSource source : pausedSources) {
-            source.release(endpoint);
+            source.resumeReading(endpoint);
         }
         pausedSources.clear();
     }
@@ -132,7 +132,7 @@ final class CongestionTracker {
                 || now - slowSinceNanos <= context.limits().slowReaderTimeout().toNanos()) {
             return null;
         }
-        context.meters().slowClosed();
+        context.meters().slowReaderClosed();
         return StreamError.of(
                 StreamError.Condition.RESOURCE_CONSTRAINT,
                 "nothing was read from this stream for "

@@ -271,7 +271,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * Records that the stanza from this source is not delivered and must not be resent. Runs on the endpoint's event
      * loop.
      */
-    public void skipped(StanzaSource source) {}
+    public void recordSkipped(StanzaSource source) {}
 
     /** Returns whether the peer is keeping up with its output. */
     protected boolean isKeepingUp() {
@@ -279,7 +279,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /** Handles a presence probe. By default it is delivered, because a component answers probes itself. */
-    public Delivery probed(Presence probe, @Nullable StanzaSource source) {
+    public Delivery handleProbe(Presence probe, @Nullable StanzaSource source) {
         return deliver(probe, source);
     }
 
@@ -290,13 +290,13 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     /** Returns whether a client state indication queue is installed. */
     public final boolean hasCsiQueue() {
-        return outbox.hasQueue();
+        return outbox.hasCsiQueue();
     }
 
     @Override
     public final void writable() {
         if (congestion.isSlow() && isKeepingUp()) {
-            congestion.end();
+            congestion.clear();
         }
     }
 
@@ -316,7 +316,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
     public final void stateChanged() {
-        memory.state(isClosed() ? 0 : stateBytes() + outbox.queuedBytes());
+        memory.setStateBytes(isClosed() ? 0 : stateBytes() + outbox.deferredBytes());
     }
 
     /** Starts to charge the buffers of the current stream. On the loop. */
@@ -345,19 +345,19 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     @Override
-    public final void hold(Object holder) {
+    public final void pauseReading(Object holder) {
         onLoop(() -> {
             if (!isClosed()) {
-                backpressure.hold(holder);
+                backpressure.requestPause(holder);
             }
         });
     }
 
     @Override
-    public final void release(Object holder) {
+    public final void resumeReading(Object holder) {
         onLoop(() -> {
             if (!isClosed()) {
-                backpressure.release(holder);
+                backpressure.withdrawPause(holder);
             }
         });
     }
@@ -406,7 +406,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         }
         congestion.resumeIfCleared();
         // Expire old pause requests, because another node's request to resume reading may have been lost.
-        backpressure.expireHoldsBefore(
+        backpressure.expireRequestsBefore(
                 now - context.limits().slowReaderTimeout().multipliedBy(2).toNanos());
         if (!backpressure.isPaused() && !pending.isFull() && !congestion.isSlow()) {
             keepAlive.check(this, now);
@@ -430,13 +430,13 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /** Clears the backpressure in both directions when the stream has closed but the endpoint remains. */
-    public final void disconnected() {
-        congestion.end();
+    public final void onDisconnected() {
+        congestion.clear();
         backpressure.clear();
     }
 
     /** Attaches a new stream, which must be on the same event loop. */
-    public final void reconnected(XmppStream other) {
+    public final void attachStream(XmppStream other) {
         stream = other;
         keepAlive.reconnected(context.nanos());
         watchStream();
@@ -457,7 +457,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /** Ends the stream because there is no room for a stanza that cannot be bounced to its sender. Thread-safe. */
-    public final void overrun() {
+    public final void closeForOverrun() {
         onLoop(() -> {
             if (!isClosed()) {
                 context.meters().overrun();
@@ -488,7 +488,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     protected final void closeGracefully(StreamError error) {
         if (isOpen()) {
             state = State.HALF_CLOSED;
-            disconnected();
+            onDisconnected();
             stream.closeAfterInFlight(error);
         }
     }

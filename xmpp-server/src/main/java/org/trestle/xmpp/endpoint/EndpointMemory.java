@@ -21,7 +21,7 @@ public final class EndpointMemory {
     private static final int STALLED_TICKS = 2;
 
     private final Endpoint endpoint;
-    private final SessionMemory node;
+    private final SessionMemory nodeMemory;
     private StreamBuffers buffers;
 
     // Running totals of the footprints of retained stanzas. Their difference is the backlog.
@@ -44,15 +44,15 @@ public final class EndpointMemory {
     private volatile long heapWeight;
     private volatile long outputWeight;
 
-    EndpointMemory(Endpoint endpoint, EventLoop loop, SessionMemory node) {
+    EndpointMemory(Endpoint endpoint, EventLoop loop, SessionMemory nodeMemory) {
         this.endpoint = endpoint;
-        this.node = node;
-        this.buffers = new StreamBuffers(node, loop, this::update);
+        this.nodeMemory = nodeMemory;
+        this.buffers = new StreamBuffers(nodeMemory, loop, this::update);
     }
 
     /** Returns the watch for the endpoint's next stream. The previous stream stays charged until it has closed. */
     BufferListener newStream() {
-        buffers = new StreamBuffers(node, endpoint.loop(), this::update);
+        buffers = new StreamBuffers(nodeMemory, endpoint.loop(), this::update);
         update();
         return buffers;
     }
@@ -66,7 +66,7 @@ public final class EndpointMemory {
         exclusiveBytes += footprint - shared;
         update();
         if (shared > 0 && stanza.content().addHolder()) {
-            node.chargeHeap(shared, endpoint.loop());
+            nodeMemory.chargeHeap(shared, endpoint.loop());
         }
     }
 
@@ -78,7 +78,7 @@ public final class EndpointMemory {
         exclusiveBytes -= footprint - shared;
         update();
         if (shared > 0 && stanza.content().removeHolder()) {
-            node.chargeHeap(-shared, endpoint.loop());
+            nodeMemory.chargeHeap(-shared, endpoint.loop());
         }
     }
 
@@ -88,7 +88,7 @@ public final class EndpointMemory {
     }
 
     /** Sets the size of everything else that the endpoint keeps, such as its presence. */
-    void state(long bytes) {
+    void setStateBytes(long bytes) {
         if (bytes != stateBytes) {
             stateBytes = bytes;
             update();
@@ -114,18 +114,18 @@ public final class EndpointMemory {
         }
         long account = endpoint.priority() == Priority.RESERVED ? 0 : aboveSmall(behindBytes());
         if (account != chargedToAccount) {
-            node.chargeAccount(endpoint.address().bare(), account - chargedToAccount);
+            nodeMemory.chargeAccount(endpoint.address().bare(), account - chargedToAccount);
             chargedToAccount = account;
         }
         long replication = replicated ? aboveSmall(backlogBytes() + stateBytes) : 0;
         if (replication != chargedToReplication) {
-            node.chargeReplication(replication - chargedToReplication);
+            nodeMemory.chargeReplication(replication - chargedToReplication);
             chargedToReplication = replication;
         }
         if (heap != chargedToHeap) {
-            long more = heap - chargedToHeap;
+            long delta = heap - chargedToHeap;
             chargedToHeap = heap;
-            node.chargeHeap(more, endpoint.loop());
+            nodeMemory.chargeHeap(delta, endpoint.loop());
         }
     }
 
@@ -174,7 +174,7 @@ public final class EndpointMemory {
         }
         // The state is sent in full whenever any part of it changes, which multiplies the traffic of a large one.
         return (endpoint.priority() == Priority.ANONYMOUS && stateBytes > MemoryLimits.SMALL_BACKLOG_BYTES)
-                || !node.replicationAdmits(replicated ? 0 : backlogBytes() + stateBytes, endpoint.priority());
+                || !nodeMemory.replicationAdmits(replicated ? 0 : backlogBytes() + stateBytes, endpoint.priority());
     }
 
     boolean isReplicated() {

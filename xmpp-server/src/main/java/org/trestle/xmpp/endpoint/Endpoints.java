@@ -48,7 +48,7 @@ public final class Endpoints {
     /** Registers an endpoint. Must be called before its ID appears in the directory. */
     public void add(Endpoint endpoint) {
         byId.put(endpoint.id(), endpoint);
-        changed();
+        invalidateLookups();
         endpoint.onLoop(() -> {
             byLoop.computeIfAbsent(endpoint.loop(), loop -> new HashSet<>()).add(endpoint);
             endpoint.watchStream();
@@ -122,7 +122,7 @@ public final class Endpoints {
     }
 
     /** Marks or unmarks a session as migrating to this node. Stanzas for it are buffered until it is registered. */
-    public void expect(String id, boolean on) {
+    public void setExpected(String id, boolean on) {
         if (on) {
             expected.add(id);
         } else {
@@ -138,7 +138,7 @@ public final class Endpoints {
     /** Called on the endpoint's loop. */
     public void remove(Endpoint endpoint) {
         byId.remove(endpoint.id(), endpoint);
-        changed();
+        invalidateLookups();
         Set<Endpoint> onLoop = byLoop.get(endpoint.loop());
         if (onLoop != null) {
             onLoop.remove(endpoint);
@@ -149,7 +149,7 @@ public final class Endpoints {
     /**
      * Invalidates cached lookups, because an endpoint was added or removed, or a {@linkplain Replicas replica} was added.
      */
-    public void changed() {
+    public void invalidateLookups() {
         modificationCount.incrementAndGet();
     }
 

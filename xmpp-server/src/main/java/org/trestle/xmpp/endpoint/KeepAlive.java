@@ -57,7 +57,7 @@ final class KeepAlive {
         long idle = limits.idleTimeout().toNanos();
         if (pingSent) {
             if (silent > idle + limits.pingTimeout().toNanos()) {
-                endpoint.context().meters().deadClosed();
+                endpoint.context().meters().pingTimedOut();
                 endpoint.abortConnection(timeoutError());
             }
         } else if (silent > idle) {

@@ -41,16 +41,16 @@ final class Outbox {
         }
         boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
         if (sender != null && refusable && !admission.admits(stanza, sender)) {
-            context.meters().full();
+            context.meters().queueFull();
             return Delivery.REFUSED;
         }
-        CsiQueue waiting = queue;
-        if (waiting != null) {
-            if (!admission.isUnderPressure() && waiting.defer(stanza)) {
+        CsiQueue deferred = queue;
+        if (deferred != null) {
+            if (!admission.isUnderPressure() && deferred.defer(stanza)) {
                 endpoint.stateChanged();
                 return Delivery.ACCEPTED;
             }
-            flush(waiting);
+            flush(deferred);
         }
         return send(stanza, source, copy, origin, refusable);
     }
@@ -65,7 +65,7 @@ final class Outbox {
                 return Delivery.REFUSED;
             }
             if (source == null) {
-                endpoint.overrun();
+                endpoint.closeForOverrun();
             }
             return Delivery.FULL;
         }
@@ -73,7 +73,7 @@ final class Outbox {
             return Delivery.CLOSED;
         }
         if (!endpoint.isClosed()) {
-            congestion.written(source);
+            congestion.afterWrite(source);
         }
         return Delivery.ACCEPTED;
     }
@@ -106,16 +106,16 @@ final class Outbox {
         }
     }
 
-    boolean hasQueue() {
+    boolean hasCsiQueue() {
         return queue != null;
     }
 
-    long queuedBytes() {
+    long deferredBytes() {
         return queue == null ? 0 : queue.footprint();
     }
 
-    private void flush(CsiQueue waiting) {
-        List<Stanza> stanzas = waiting.drain();
+    private void flush(CsiQueue deferred) {
+        List<Stanza> stanzas = deferred.drain();
         if (!stanzas.isEmpty()) {
             endpoint.stateChanged();
             stanzas.forEach(stanza -> send(stanza, null, false, StanzaOrigin.none(), false));

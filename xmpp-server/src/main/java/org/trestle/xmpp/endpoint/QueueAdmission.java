@@ -36,7 +36,7 @@ public final class QueueAdmission {
     private final Endpoint endpoint;
     private final EndpointMemory memory;
     private final CongestionTracker congestion;
-    private final SessionMemory node;
+    private final SessionMemory nodeMemory;
     private final long queueLimit;
 
     /** The least that a stanza costs, so that one unit covers both the limit in bytes and the limit in stanzas. */
@@ -48,7 +48,7 @@ public final class QueueAdmission {
         this.endpoint = endpoint;
         this.memory = memory;
         this.congestion = congestion;
-        this.node = context.memory();
+        this.nodeMemory = context.memory();
         StreamManagementLimits management = context.limits().management();
         this.queueLimit = Math.min(management.bytes(), context.limits().maxExcessBytes());
         this.minCost = queueLimit / management.stanzas();
@@ -64,7 +64,7 @@ public final class QueueAdmission {
 
     /** Returns whether the node is short of memory for sessions, so that optional queues and caches should shrink. */
     public boolean isUnderPressure() {
-        return !node.heap().admits(0, Priority.ANONYMOUS);
+        return !nodeMemory.heap().admits(0, Priority.ANONYMOUS);
     }
 
     /** Returns whether there is room for a stanza that cannot be refused. */
@@ -77,7 +77,7 @@ public final class QueueAdmission {
     }
 
     private boolean isBelow(int size, int percent) {
-        return isBelow(node.heap(), size, percent) && isBelow(node.output(), size, percent);
+        return isBelow(nodeMemory.heap(), size, percent) && isBelow(nodeMemory.output(), size, percent);
     }
 
     private static boolean isBelow(Budget budget, int size, int percent) {
@@ -135,8 +135,8 @@ public final class QueueAdmission {
     }
 
     private boolean budgetsAdmit(int size, Priority priority) {
-        return admits(node.heap(), size, priority)
-                && (!endpoint.isConnected() || admits(node.output(), size, priority));
+        return admits(nodeMemory.heap(), size, priority)
+                && (!endpoint.isConnected() || admits(nodeMemory.output(), size, priority));
     }
 
     private static boolean admits(Budget budget, int size, Priority priority) {
@@ -148,14 +148,14 @@ public final class QueueAdmission {
     }
 
     private boolean ownerAdmits(int size, Priority priority) {
-        if (!node.accountAdmits(endpoint.address().bare(), size)) {
+        if (!nodeMemory.accountAdmits(endpoint.address().bare(), size)) {
             return false;
         }
         // A stanza for an account is refused rather than accepted without a replica.
         if (endpoint.priority() == Priority.ACCOUNT
                 && memory.isReplicated()
-                && !node.replicationAdmits(size, priority)) {
-            node.replicas().recordRefusal();
+                && !nodeMemory.replicationAdmits(size, priority)) {
+            nodeMemory.replicas().recordRefusal();
             return false;
         }
         return true;
@@ -175,10 +175,10 @@ public final class QueueAdmission {
         AnonymousShares tracked = shares == null ? new AnonymousShares() : shares;
         long cost = Math.max(stanza.footprint(), minCost);
         long own = tracked.of(sender) + cost;
-        boolean modest = own <= queueLimit / MODEST_SENDER_DIVISOR;
+        boolean hasSmallShare = own <= queueLimit / MODEST_SENDER_DIVISOR;
         boolean admitted = queued + cost <= queueLimit / 4 * 3
                 && (fromRoom || !memory.isStalled() || own <= queueLimit / ONE_SENDER_DIVISOR)
-                && (modest || tracked.total() + cost <= queueLimit / 2);
+                && (hasSmallShare || tracked.total() + cost <= queueLimit / 2);
         if (admitted) {
             shares = tracked;
             tracked.add(sender, cost, memory.retainedTotal());
@@ -207,6 +207,6 @@ public final class QueueAdmission {
     /** Returns whether the endpoint's state may grow from {@code before} to {@code after} bytes. */
     public boolean admitsState(long before, long after) {
         return after <= Math.max(before, MemoryLimits.SMALL_BACKLOG_BYTES / 4)
-                || admits(node.heap(), (int) (after - before), endpoint.priority());
+                || admits(nodeMemory.heap(), (int) (after - before), endpoint.priority());
     }
 }

@@ -15,10 +15,10 @@ public interface StanzaSource {
      * Pauses reading from this sender because {@code holder} is congested. Repeated calls with the same holder have no
      * further effect.
      */
-    void hold(Object holder);
+    void pauseReading(Object holder);
 
     /** Withdraws the pause request of {@code holder}, which has recovered or closed. */
-    void release(Object holder);
+    void resumeReading(Object holder);
 
     /**
      * Records that this source's stanza, and all earlier ones, were written to a component's socket or deliberately

@@ -12,21 +12,21 @@ final class StreamBuffers implements BufferListener {
     /** Above this use of a budget, the output of a stream that has ended is discarded. It is below the target of any shedding. */
     private static final int DISCARD_PERCENT = 40;
 
-    private final SessionMemory node;
+    private final SessionMemory nodeMemory;
     private final EventLoop loop;
     private final Runnable changed;
-    private long early;
+    private long earlyStanzaBytes;
     private long heap;
     private long direct;
 
-    StreamBuffers(SessionMemory node, EventLoop loop, Runnable changed) {
-        this.node = node;
+    StreamBuffers(SessionMemory nodeMemory, EventLoop loop, Runnable changed) {
+        this.nodeMemory = nodeMemory;
         this.loop = loop;
         this.changed = changed;
     }
 
     long heapBytes() {
-        return early + heap;
+        return earlyStanzaBytes + heap;
     }
 
     long directBytes() {
@@ -35,35 +35,35 @@ final class StreamBuffers implements BufferListener {
 
     @Override
     public void earlyStanzas(long bytes) {
-        long more = bytes - early;
-        early = bytes;
+        long delta = bytes - earlyStanzaBytes;
+        earlyStanzaBytes = bytes;
         changed.run();
-        node.chargeHeap(more, loop);
+        nodeMemory.chargeHeap(delta, loop);
     }
 
     @Override
     public void heapOutput(long bytes) {
-        long more = bytes - heap;
-        if (more != 0) {
+        long delta = bytes - heap;
+        if (delta != 0) {
             heap = bytes;
             changed.run();
-            node.chargeHeap(more, loop);
+            nodeMemory.chargeHeap(delta, loop);
         }
     }
 
     @Override
     public void directOutput(long bytes) {
-        long more = bytes - direct;
-        if (more != 0) {
+        long delta = bytes - direct;
+        if (delta != 0) {
             direct = bytes;
             changed.run();
-            node.chargeOutput(more, loop);
+            nodeMemory.chargeOutput(delta, loop);
         }
     }
 
     @Override
     public boolean mustDiscard() {
-        return (heap > 0 && isScarce(node.heap())) || (direct > 0 && isScarce(node.output()));
+        return (heap > 0 && isScarce(nodeMemory.heap())) || (direct > 0 && isScarce(nodeMemory.output()));
     }
 
     private static boolean isScarce(Budget budget) {

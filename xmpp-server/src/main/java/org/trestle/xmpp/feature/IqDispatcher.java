@@ -60,14 +60,14 @@ final class IqDispatcher {
         IqRequest request = request(iq, child, requester);
         handler.handle(new IqRequest(iq, child, reply -> {
             answered.complete(null);
-            requester.release(answered);
+            requester.resumeReading(answered);
             request.reply().accept(reply);
         }));
         if (!answered.isDone()) {
             if (requester instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
-            requester.hold(
+            requester.pauseReading(
                     answered); // A response from another thread releases the sender in a later task of this loop.
         }
     }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.sm.UnacknowledgedQueue;
  * number are kept so that duplicates can be filtered once the replica is restored. The number is 0 if the stanza has
  * none.
  */
-record EarlyStanza(UnacknowledgedQueue.Sent sent, String sender, int sequenceNumber) {
+record EarlyStanza(UnacknowledgedQueue.SentStanza sent, String sender, int sequenceNumber) {
     /**
      * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. Earlier
      * ones may have arrived late because the previous node forwarded them.

@@ -75,7 +75,7 @@ final class ReplicaStore implements Endpoints.Replicas {
         this.router = router;
         this.timers = timers;
         this.limits = limits;
-        this.replicas = new ReplicaTable(budget, priorities, this::discarded);
+        this.replicas = new ReplicaTable(budget, priorities, this::onDiscarded);
         this.recovery = new ReplicaRecovery(cluster, endpoints, budget, timers);
         this.handovers = new HandoverCache(timers, HANDOVER_RETENTION, budget.limit() / HANDOVER_SHARE_DIVISOR);
     }
@@ -97,7 +97,7 @@ final class ReplicaStore implements Endpoints.Replicas {
                 frame.skipBytes(1);
                 replicas.put(session, SessionReplica.read(frame));
                 sources.put(session, from);
-                endpoints.changed();
+                endpoints.invalidateLookups();
             } else {
                 SessionReplica replica = replicas.get(session);
                 SessionReplica target = replica == null ? SessionReplica.unknown() : replica;
@@ -125,12 +125,12 @@ final class ReplicaStore implements Endpoints.Replicas {
         if (fits) {
             replicas.changed(session);
         } else if (replicas.remove(session) != null) {
-            discarded(session, replica);
+            onDiscarded(session, replica);
         }
     }
 
     /** Ends a session whose only copy was this replica. For any other session, a new replica is requested later. */
-    private void discarded(String session, SessionReplica replica) {
+    private void onDiscarded(String session, SessionReplica replica) {
         Binding binding = binding(replica, session);
         if (binding == null) {
             return;
@@ -157,8 +157,8 @@ final class ReplicaStore implements Endpoints.Replicas {
                 });
     }
 
-    private @Nullable Binding binding(SessionReplica copy, String session) {
-        Binding binding = Jid.parse(copy.address()) instanceof FullJid jid
+    private @Nullable Binding binding(SessionReplica replica, String session) {
+        Binding binding = Jid.parse(replica.address()) instanceof FullJid jid
                 ? directory.binding(jid.bareJid().toString(), jid.resource())
                 : null;
         return binding != null && binding.session().equals(session) ? binding : null;
@@ -189,11 +189,11 @@ final class ReplicaStore implements Endpoints.Replicas {
         return handovers.state(moveId);
     }
 
-    private void completeHandover(String moveId, SessionReplica copy, int committed) {
+    private void completeHandover(String moveId, SessionReplica replica, int committed) {
         ByteBuf out = Unpooled.buffer(512);
-        synchronized (copy) {
-            copy.committed(committed);
-            copy.writeForHandover(out);
+        synchronized (replica) {
+            replica.committed(committed);
+            replica.writeForHandover(out);
         }
         handoverFuture(moveId).complete(ByteBufUtil.getBytes(out));
     }
@@ -219,9 +219,9 @@ final class ReplicaStore implements Endpoints.Replicas {
         NodeId source = sources.get(session);
         int committed = endpoints.lastCommitted(session);
         // A session that waits on its own node, which has recovered from fencing, is handed over like a connected one.
-        if (endpoints.get(session) instanceof ClientSession here
+        if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
-            endpoints.inLogOrder(here, () -> here.lifecycle().whenRestored(() -> handOver(moveId, here, committed)));
+            endpoints.inLogOrder(local, () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
         } else if (before.waiting() && source != null) {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {
@@ -247,9 +247,9 @@ final class ReplicaStore implements Endpoints.Replicas {
             handoverFuture(moveId).completeExceptionally(unknownSession());
             return;
         }
-        SessionReplica copy = SessionSnapshots.capture(session, router);
+        SessionReplica replica = SessionSnapshots.capture(session, router);
         session.closeAfterMigration();
-        completeHandover(moveId, copy, committed);
+        completeHandover(moveId, replica, committed);
     }
 
     /** Drops the replica of an ended session, and reroutes its queue if no other node had the session. */

@@ -121,15 +121,15 @@ final class ReplicaTable {
         if (entry == null) {
             return;
         }
-        long more;
+        long delta;
         synchronized (entry.replica) {
-            more = entry.removed ? 0 : entry.replica.footprint() - entry.charged;
-            entry.charged += more;
-            if (more != 0) {
-                budget.acquire(more);
+            delta = entry.removed ? 0 : entry.replica.footprint() - entry.charged;
+            entry.charged += delta;
+            if (delta != 0) {
+                budget.acquire(delta);
             }
         }
-        if (more > 0 && budget.used() > budget.limit()) {
+        if (delta > 0 && budget.used() > budget.limit()) {
             evict().forEach(victim -> evicted.accept(victim.session, victim.replica));
         }
     }

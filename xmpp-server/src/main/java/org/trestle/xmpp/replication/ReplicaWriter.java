@@ -168,7 +168,7 @@ final class ReplicaWriter implements StreamReplication {
     // Replication records.
 
     @Override
-    public void replicate(UnacknowledgedQueue.Sent sent, @Nullable StanzaSource source, StanzaOrigin origin) {
+    public void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin) {
         pauseIfTooLarge();
         if (isWriting()) {
             SessionReplica.writeSent(replicator.nextRecord(session), origin, sent);
@@ -253,7 +253,7 @@ final class ReplicaWriter implements StreamReplication {
     // Migration between nodes.
 
     @Override
-    public void bufferUntilRestored(UnacknowledgedQueue.Sent sent, StanzaOrigin origin) {
+    public void bufferUntilRestored(UnacknowledgedQueue.SentStanza sent, StanzaOrigin origin) {
         if (buffered == null) {
             buffered = new ArrayList<>();
         }
@@ -262,7 +262,7 @@ final class ReplicaWriter implements StreamReplication {
     }
 
     @Override
-    public List<UnacknowledgedQueue.Sent> drainBuffered() {
+    public List<UnacknowledgedQueue.SentStanza> drainBuffered() {
         return removeBuffered().stream().map(EarlyStanza::sent).toList();
     }
 

@@ -155,10 +155,10 @@ final class ReplicationBatcher {
         long count = unconfirmed.count();
         boolean urgent = ackAwaited;
         ackAwaited = false;
-        NodeBus.SendResult verdict = urgent
+        NodeBus.SendResult result = urgent
                 ? bus.sendUrgently(to.node(), out, () -> unconfirmed.confirm(count))
                 : bus.sendOrQueue(to.node(), out);
-        if (verdict == NodeBus.SendResult.UNREACHABLE) {
+        if (result == NodeBus.SendResult.UNREACHABLE) {
             onSendFailed.run();
         }
     }

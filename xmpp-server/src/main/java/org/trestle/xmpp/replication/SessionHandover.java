@@ -57,7 +57,7 @@ public final class SessionHandover {
     /** How long this node waits for a peer to fetch and restore a session that has moved there. */
     private static final Duration RESTORE_TIMEOUT = Duration.ofSeconds(15);
 
-    private record Departure(Binding destination, long nanos) {}
+    private record OutgoingMove(Binding destination, long nanos) {}
 
     private final Cluster cluster;
     private final Sessions sessions;
@@ -66,7 +66,7 @@ public final class SessionHandover {
     private final EndpointContext context;
     private final DrainingNodes draining;
     private final Supplier<? extends EventExecutor> loops;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger nextPeer = new AtomicInteger();
 
     /** Sessions about which a request to a peer is in flight. */
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
@@ -77,9 +77,9 @@ public final class SessionHandover {
     private final Map<String, Binding> inherited = new ConcurrentHashMap<>();
 
     /** Sessions that have moved to a peer which may not have fetched their state yet. */
-    private final Map<String, Departure> departures = new ConcurrentHashMap<>();
+    private final Map<String, OutgoingMove> outgoingMoves = new ConcurrentHashMap<>();
 
-    private volatile @Nullable Subscription watching;
+    private volatile @Nullable Subscription subscription;
 
     /** @param loops chooses the event loop of each adopted session */
     SessionHandover(
@@ -99,7 +99,7 @@ public final class SessionHandover {
     }
 
     private CompletionStage<Byte> adopt(Binding from) {
-        if (watching != null || !sessions.accepting() || !(loops.get() instanceof EventLoop loop)) {
+        if (subscription != null || !sessions.accepting() || !(loops.get() instanceof EventLoop loop)) {
             return CompletableFuture.completedFuture(REFUSED);
         }
         return migration
@@ -109,9 +109,9 @@ public final class SessionHandover {
 
     /** Starts or ends the handover of this node's sessions. While it is on, this node adopts none. Calls must not overlap. */
     public void enable(boolean on) {
-        Subscription before = watching;
+        Subscription before = subscription;
         if (on && before == null) {
-            watching = cluster.directory().listen(new Directory.Listener() {
+            subscription = cluster.directory().listen(new Directory.Listener() {
                 @Override
                 public void suspended(Binding before, Binding after) {
                     if (after.node().equals(cluster.self())) {
@@ -122,16 +122,16 @@ public final class SessionHandover {
                 @Override
                 public void moved(Binding before, Binding after) {
                     if (before.node().equals(cluster.self()) && !after.node().equals(cluster.self())) {
-                        departures.put(after.session(), new Departure(after, context.nanos()));
+                        outgoingMoves.put(after.session(), new OutgoingMove(after, context.nanos()));
                     }
                 }
             });
             cluster.directory().waiting().forEach(binding -> inherited.put(binding.session(), binding));
         } else if (!on && before != null) {
-            watching = null;
+            subscription = null;
             before.close();
             inherited.clear();
-            departures.clear();
+            outgoingMoves.clear();
         }
     }
 
@@ -178,15 +178,15 @@ public final class SessionHandover {
                 request(binding);
             }
         }
-        departures
+        outgoingMoves
                 .values()
                 .removeIf(each ->
                         !isUnchanged(each.destination) || context.nanos() - each.nanos > RESTORE_TIMEOUT.toNanos());
-        departures.forEach((id, departure) -> {
+        outgoingMoves.forEach((id, move) -> {
             if (inFlight.size() < MAX_IN_FLIGHT && inFlight.add(id)) {
-                replicator.hostsSession(departure.destination.node(), id).whenComplete((restored, failed) -> {
+                replicator.hostsSession(move.destination.node(), id).whenComplete((restored, failed) -> {
                     if (Boolean.TRUE.equals(restored)) {
-                        departures.remove(id, departure);
+                        outgoingMoves.remove(id, move);
                     }
                     inFlight.remove(id);
                 });
@@ -208,13 +208,13 @@ public final class SessionHandover {
             inFlight.remove(here.session());
             return;
         }
-        NodeId peer = peers.get(Math.floorMod(turn.getAndIncrement(), peers.size()));
+        NodeId peer = peers.get(Math.floorMod(nextPeer.getAndIncrement(), peers.size()));
         cluster.rpc().call(peer, ADOPT, write(here)).whenComplete((answer, failed) -> {
             if (failed != null || answer.length != 1 || answer[0] == REFUSED) {
                 LOG.debug("node {} did not adopt a session: {}", peer, failed == null ? "refused" : failed.toString());
                 refusedAt.put(peer, context.nanos());
             } else if (answer[0] == ADOPTED) {
-                departures.remove(here.session());
+                outgoingMoves.remove(here.session());
             }
             inFlight.remove(here.session());
         });
@@ -236,7 +236,7 @@ public final class SessionHandover {
 
     /** Whether a peer may still need this node to restore a session. */
     public boolean isInProgress() {
-        return !inFlight.isEmpty() || !departures.isEmpty();
+        return !inFlight.isEmpty() || !outgoingMoves.isEmpty();
     }
 
     /** Whether every peer has just refused, for example because the whole cluster is stopping. */

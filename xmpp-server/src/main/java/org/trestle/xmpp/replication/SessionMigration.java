@@ -50,14 +50,14 @@ final class SessionMigration implements RemoteResumption {
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
     /** A session whose migration to this node is in progress. */
-    private record Migration(ClientSession session, CompletableFuture<SessionReplica> replica) {}
+    private record IncomingSession(ClientSession session, CompletableFuture<SessionReplica> replica) {}
 
     private final Sessions sessions;
     private final Cluster cluster;
     private final Endpoints endpoints;
     private final SessionReplicator replicator;
     private final Timers timers;
-    private final Map<String, Migration> incoming = new ConcurrentHashMap<>();
+    private final Map<String, IncomingSession> incoming = new ConcurrentHashMap<>();
 
     SessionMigration(Sessions sessions, Cluster cluster, Endpoints endpoints, SessionReplicator replicator) {
         this.sessions = sessions;
@@ -88,26 +88,30 @@ final class SessionMigration implements RemoteResumption {
     }
 
     @Override
-    public CompletionStage<ResumeResult> resume(XmppStream stream, Binding known, int acknowledged) {
-        return migrate(stream, known, acknowledged, () -> claim(known, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
+    public CompletionStage<ResumeResult> resume(XmppStream stream, Binding knownBinding, int acknowledged) {
+        return migrate(
+                stream,
+                knownBinding,
+                acknowledged,
+                () -> moveHere(knownBinding, timers.nanos() + LOCATE_TIMEOUT.toNanos()));
     }
 
     /** Moves the session here, and retries from its new location if another node moved it first. */
-    private CompletionStage<Optional<Binding>> claim(Binding known, long deadlineNanos) {
-        return locate(known, deadlineNanos)
+    private CompletionStage<Optional<Binding>> moveHere(Binding knownBinding, long deadlineNanos) {
+        return locate(knownBinding, deadlineNanos)
                 .thenCompose(from -> from.isEmpty()
                         ? CompletableFuture.completedFuture(from)
                         : cluster.directory()
                                 .move(from.get())
-                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(known)
-                                        ? retryShortly(() -> claim(known, deadlineNanos))
+                                .thenCompose(moved -> moved.isEmpty() && isAtAnotherNode(knownBinding)
+                                        ? retryShortly(() -> moveHere(knownBinding, deadlineNanos))
                                         : CompletableFuture.completedFuture(moved)));
     }
 
-    private boolean isAtAnotherNode(Binding known) {
-        Binding now = cluster.directory().binding(known.account(), known.resource());
+    private boolean isAtAnotherNode(Binding knownBinding) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
         return now != null
-                && now.session().equals(known.session())
+                && now.session().equals(knownBinding.session())
                 && (now.waiting() || !now.node().equals(cluster.self()));
     }
 
@@ -119,24 +123,25 @@ final class SessionMigration implements RemoteResumption {
 
     private CompletionStage<ResumeResult> migrate(
             XmppStream stream,
-            Binding known,
+            Binding knownBinding,
             @Nullable Integer acknowledged,
             Supplier<CompletionStage<Optional<Binding>>> move) {
-        ClientSession session = sessions.create(known.session(), jid(known), stream, SessionLifecycle.Phase.RESTORING);
-        Migration now = new Migration(session, new CompletableFuture<>());
+        ClientSession session =
+                sessions.create(knownBinding.session(), jid(knownBinding), stream, SessionLifecycle.Phase.RESTORING);
+        IncomingSession now = new IncomingSession(session, new CompletableFuture<>());
         if (incoming.putIfAbsent(session.id(), now) != null) {
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
-        endpoints.expect(session.id(), true);
+        endpoints.setExpected(session.id(), true);
         CompletableFuture<ResumeResult> result = new CompletableFuture<>();
         move.get()
                 .thenCompose(moved -> moved.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : now.replica.thenApply(replica -> (Runnable) () -> SessionSnapshots.restore(
-                                session, replica, moved.get(), acknowledged, sessions.shared())))
+                                session, replica, moved.get(), acknowledged, sessions.sessionContext())))
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
-                    endpoints.expect(session.id(), false);
+                    endpoints.setExpected(session.id(), false);
                     result.complete(restore == null ? failed(session, failed) : restored(session, restore));
                 }));
         return result;
@@ -154,7 +159,7 @@ final class SessionMigration implements RemoteResumption {
     }
 
     private ResumeResult failed(ClientSession session, @Nullable Throwable failure) {
-        sessions.context().meters().notResumed();
+        sessions.context().meters().resumptionRefused();
         if (endpoints.get(session.id()) != session) {
             return failure == null ? notFound() : new ResumeResult.NotNow();
         }
@@ -178,11 +183,11 @@ final class SessionMigration implements RemoteResumption {
      * Waits until the session can be taken, because its node was lost or has confirmed that it can hand it over. The result
      * is its location at that moment, or empty if it has ended. Fails if its node does not answer in time.
      */
-    private CompletionStage<Optional<Binding>> locate(Binding known, long deadlineNanos) {
+    private CompletionStage<Optional<Binding>> locate(Binding knownBinding, long deadlineNanos) {
         CompletableFuture<Optional<Binding>> location = new CompletableFuture<>();
         AtomicBoolean denied = new AtomicBoolean();
-        pollDirectory(known, deadlineNanos, location, denied);
-        queryHostNode(known, location, denied);
+        pollDirectory(knownBinding, deadlineNanos, location, denied);
+        queryHostNode(knownBinding, location, denied);
         return location;
     }
 
@@ -190,24 +195,28 @@ final class SessionMigration implements RemoteResumption {
      * Polls the session's node until it confirms that it has the session. A negative answer is not final: that node may
      * be about to receive the session, or may just have left it to its standby, which the directory will then show.
      */
-    private void queryHostNode(Binding known, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
-        Binding now = cluster.directory().binding(known.account(), known.resource());
+    private void queryHostNode(
+            Binding knownBinding, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
         if (now != null && !location.isDone()) {
-            replicator.hostsSession(now.node(), known.session()).whenComplete((has, failed) -> {
-                if (Boolean.TRUE.equals(has)) {
+            replicator.hostsSession(now.node(), knownBinding.session()).whenComplete((isHosted, failed) -> {
+                if (Boolean.TRUE.equals(isHosted)) {
                     location.complete(Optional.of(now));
                 } else {
                     denied.set(failed == null);
-                    timers.after(QUERY_INTERVAL, () -> queryHostNode(known, location, denied));
+                    timers.after(QUERY_INTERVAL, () -> queryHostNode(knownBinding, location, denied));
                 }
             });
         }
     }
 
     private void pollDirectory(
-            Binding known, long deadlineNanos, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
-        Binding now = cluster.directory().binding(known.account(), known.resource());
-        if (now == null || !now.session().equals(known.session())) {
+            Binding knownBinding,
+            long deadlineNanos,
+            CompletableFuture<Optional<Binding>> location,
+            AtomicBoolean denied) {
+        Binding now = cluster.directory().binding(knownBinding.account(), knownBinding.resource());
+        if (now == null || !now.session().equals(knownBinding.session())) {
             location.complete(Optional.empty());
         } else if (now.waiting()) {
             location.complete(Optional.of(now));
@@ -219,7 +228,7 @@ final class SessionMigration implements RemoteResumption {
                 location.completeExceptionally(new ClusterUnavailableException("the session's node does not answer"));
             }
         } else if (!location.isDone()) {
-            timers.after(POLL_INTERVAL, () -> pollDirectory(known, deadlineNanos, location, denied));
+            timers.after(POLL_INTERVAL, () -> pollDirectory(knownBinding, deadlineNanos, location, denied));
         }
     }
 
@@ -233,11 +242,11 @@ final class SessionMigration implements RemoteResumption {
             // The move has committed after its timeout, possibly while this node is fenced. The client will retry.
             migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
-        Migration now = incoming.get(after.session());
+        IncomingSession now = incoming.get(after.session());
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
-            sessions.shared().failover().sessionArrived(after);
+            sessions.sessionContext().failover().sessionArrived(after);
             replicator.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);

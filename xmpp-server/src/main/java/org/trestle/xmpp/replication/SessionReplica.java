@@ -124,7 +124,7 @@ final class SessionReplica {
     }
 
     /** Writes the record of an outbound stanza. */
-    static void writeSent(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.Sent sent) {
+    static void writeSent(ByteBuf out, StanzaOrigin origin, UnacknowledgedQueue.SentStanza sent) {
         out.writeByte(SENT);
         StanzaCodec.text(out, origin.sequenceId());
         out.writeInt(origin.sequenceNumber());
@@ -228,7 +228,7 @@ final class SessionReplica {
         unacknowledged.forEach(each -> bytes(out, each));
         for (LogStanza each : fromLog) {
             ByteBuf sent = Unpooled.buffer(256);
-            write(sent, UnacknowledgedQueue.Sent.fromLog(each.stanza));
+            write(sent, UnacknowledgedQueue.SentStanza.fromLog(each.stanza));
             bytes(out, ByteBufUtil.getBytes(sent));
         }
         duplicateFilter.write(out);
@@ -282,19 +282,19 @@ final class SessionReplica {
         return replica;
     }
 
-    private static void write(ByteBuf out, UnacknowledgedQueue.Sent sent) {
+    private static void write(ByteBuf out, UnacknowledgedQueue.SentStanza sent) {
         out.writeBoolean(sent.copy());
         StanzaCodec.number(out, Math.max(0, sent.at().toEpochMilli()));
         StanzaCodec.number(out, sent.position());
         StanzaCodec.write(out, sent.stanza());
     }
 
-    private static UnacknowledgedQueue.Sent sent(byte[] bytes) {
+    private static UnacknowledgedQueue.SentStanza sent(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         boolean copy = in.readBoolean();
         Instant at = Instant.ofEpochMilli(StanzaCodec.number(in));
         long position = StanzaCodec.number(in);
-        return new UnacknowledgedQueue.Sent(StanzaCodec.read(in), copy, at, position);
+        return new UnacknowledgedQueue.SentStanza(StanzaCodec.read(in), copy, at, position);
     }
 
     private static void bytes(ByteBuf out, byte[] bytes) {
@@ -319,7 +319,7 @@ final class SessionReplica {
 
     /** Reroutes the unacknowledged stanzas of a session that has ended without being resumed (XEP-0198 5). */
     void rerouteUnacknowledged(FailoverRouting router, String session) {
-        for (UnacknowledgedQueue.Sent sent : unacknowledged()) {
+        for (UnacknowledgedQueue.SentStanza sent : unacknowledged()) {
             router.rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session);
         }
     }
@@ -338,13 +338,13 @@ final class SessionReplica {
         return acknowledged;
     }
 
-    List<UnacknowledgedQueue.Sent> unacknowledged() {
-        List<UnacknowledgedQueue.Sent> all = new ArrayList<>(unacknowledged.size());
+    List<UnacknowledgedQueue.SentStanza> unacknowledged() {
+        List<UnacknowledgedQueue.SentStanza> all = new ArrayList<>(unacknowledged.size());
         unacknowledged.forEach(each -> all.add(sent(each)));
         return all;
     }
 
-    void add(UnacknowledgedQueue.Sent sent) {
+    void add(UnacknowledgedQueue.SentStanza sent) {
         ByteBuf out = Unpooled.buffer(256);
         write(out, sent);
         unacknowledged.add(ByteBufUtil.getBytes(out));

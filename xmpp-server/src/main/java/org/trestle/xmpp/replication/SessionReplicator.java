@@ -62,8 +62,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
     private final List<Subscription> subscriptions;
     private volatile @Nullable Standby standby;
     private volatile boolean closed;
-    private volatile boolean retired;
-    private volatile boolean failover;
+    private volatile boolean draining;
+    private volatile boolean failoverPossible;
 
     /** @param limits bound the stanzas that one replica may queue */
     public SessionReplicator(
@@ -79,7 +79,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         this.router = router;
         this.timers = timers;
         this.store = new ReplicaStore(cluster, endpoints, router, timers, limits, memory.replicas(), priorities);
-        this.barrier = new ReplicationBarrier(then -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, then));
+        this.barrier = new ReplicationBarrier(
+                onComplete -> onAllLoops(ReplicationBatcher::whenAllPeersAcknowledge, onComplete));
         endpoints.replicas(store);
         store.scheduleCleanup();
         subscriptions = List.of(cluster.standbys().onStandbyChange(this::onStandbyChanged), store::close);
@@ -92,8 +93,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
-            boolean has = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
-            return CompletableFuture.completedFuture(new byte[] {(byte) (has ? 1 : 0)});
+            boolean isHosted = endpoints.get(text(session)) instanceof ClientSession here && here.isResumable();
+            return CompletableFuture.completedFuture(new byte[] {(byte) (isHosted ? 1 : 0)});
         });
     }
 
@@ -110,7 +111,7 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
 
     private void onStandbyChanged(@Nullable Standby next) {
         standby = next;
-        failover = next != null || (failover && cluster.level() >= Cluster.RESOURCE_LIMITS);
+        failoverPossible = next != null || (failoverPossible && cluster.level() >= Cluster.RESOURCE_LIMITS);
         if (next != null) {
             replicateAll(next);
         } else {
@@ -128,16 +129,16 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
     }
 
     /** Makes the other nodes choose a standby other than this node, or makes it eligible again. Called by one thread at a time. */
-    public void retire(boolean on) {
-        if (retired != on) {
-            retired = on;
+    public void setDraining(boolean on) {
+        if (draining != on) {
+            draining = on;
             publishEligibility();
         }
     }
 
     private void publishEligibility() {
         if (!closed && cluster.serving()) {
-            cluster.standbys().setAcceptsReplicas(!retired).whenComplete((done, failed) -> {
+            cluster.standbys().setAcceptsReplicas(!draining).whenComplete((done, failed) -> {
                 if (failed != null) {
                     timers.after(RETRY_DELAY, this::publishEligibility);
                 }
@@ -211,13 +212,13 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         }
     }
 
-    /** Runs {@code work} on every event loop, and then {@code then} once each has called its completion callback. */
-    private void onAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable then) {
+    /** Runs {@code work} on every event loop, and then {@code onComplete} once each has called its completion callback. */
+    private void onAllLoops(BiConsumer<ReplicationBatcher, Runnable> work, Runnable onComplete) {
         Collection<EventLoop> loops = endpoints.loops();
         AtomicInteger left = new AtomicInteger(loops.size() + 1);
         Runnable done = () -> {
             if (left.decrementAndGet() == 0) {
-                then.run();
+                onComplete.run();
             }
         };
         for (EventLoop loop : loops) {
@@ -256,12 +257,12 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
 
     @Override
     public boolean mayHaveFailedOver() {
-        return failover && !cluster.hasValidLease();
+        return failoverPossible && !cluster.hasValidLease();
     }
 
     @Override
     public boolean supportsFailover() {
-        return failover;
+        return failoverPossible;
     }
 
     /**

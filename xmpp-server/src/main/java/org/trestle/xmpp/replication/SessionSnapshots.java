@@ -28,7 +28,7 @@ final class SessionSnapshots {
                 session.get(SessionAttribute.MOTD_SENT),
                 QueryAttributes.add(attributes, session.query()),
                 session.presence(),
-                session.ownPresence().directed());
+                session.presenceState().directed());
     }
 
     /**
@@ -62,7 +62,7 @@ final class SessionSnapshots {
         session.attributes().putEntries(entries);
         session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());
-        session.ownPresence().restore(state.presence(), state.directed(), binding);
+        session.presenceState().restore(state.presence(), state.directed(), binding);
 
         // If this node was fenced during the move, the session stays detached and the client retries.
         Integer clientCount = isSuspended(session) ? null : acknowledged;

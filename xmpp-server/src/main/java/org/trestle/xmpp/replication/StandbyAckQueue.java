@@ -28,9 +28,9 @@ final class StandbyAckQueue {
     private final BooleanSupplier isStandbyResponsive;
     private final Supplier<CompletionStage<?>> quorumCheck;
     private final Deque<Runnable> tasks = new ArrayDeque<>();
-    private long done;
+    private long completed;
     private int checks;
-    private boolean watching;
+    private boolean checkScheduled;
 
     /**
      * @param isStandbyResponsive whether the standby is responsive
@@ -49,14 +49,14 @@ final class StandbyAckQueue {
 
     void add(Runnable task) {
         tasks.add(task);
-        if (!watching) {
+        if (!checkScheduled) {
             scheduleCheck();
         }
     }
 
     /** Returns the number of tasks added so far. */
     long count() {
-        return done + tasks.size();
+        return completed + tasks.size();
     }
 
     /** Runs those of the first {@code count} tasks that are still waiting. */
@@ -66,22 +66,22 @@ final class StandbyAckQueue {
     }
 
     private void run(long count) {
-        while (done < count) {
-            done++;
+        while (completed < count) {
+            completed++;
             tasks.remove().run();
         }
     }
 
     private void scheduleCheck() {
-        watching = !tasks.isEmpty();
-        if (watching) {
-            long before = done;
+        checkScheduled = !tasks.isEmpty();
+        if (checkScheduled) {
+            long before = completed;
             timers.after(CHECK_INTERVAL, () -> loop.execute(() -> check(before)));
         }
     }
 
     private void check(long before) {
-        if (done != before || (++checks < MAX_CHECKS_WITHOUT_ACK && isStandbyResponsive.getAsBoolean())) {
+        if (completed != before || (++checks < MAX_CHECKS_WITHOUT_ACK && isStandbyResponsive.getAsBoolean())) {
             scheduleCheck();
             return;
         }
@@ -90,7 +90,7 @@ final class StandbyAckQueue {
                 .get()
                 .whenCompleteAsync(
                         (answer, failed) -> {
-                            if (failed == null && done == before) {
+                            if (failed == null && completed == before) {
                                 run(count);
                             }
                             scheduleCheck();

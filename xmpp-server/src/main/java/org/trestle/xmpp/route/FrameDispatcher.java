@@ -112,7 +112,7 @@ final class FrameDispatcher {
         if (routed.recipient() == RecipientMode.ADDRESS) {
             router.accept(envelope);
         } else {
-            delivery.arrived(routed.endpoint(), routed.recipient(), envelope);
+            delivery.deliverFromNode(routed.endpoint(), routed.recipient(), envelope);
         }
     }
 

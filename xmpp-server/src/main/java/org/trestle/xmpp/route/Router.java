@@ -59,12 +59,12 @@ public final class Router implements StanzaRouter {
     private final BusLink link;
     private final PresenceTracker presenceTracker;
     private final StanzaDispatcher delivery;
-    private final BareJidRouting accounts;
+    private final BareJidRouting bareJidRouting;
     private final ComponentRouter components;
     private final RouteHooks hooks;
     private final CarbonRouting carbons;
 
-    private final ReturnedStanzaHandler returns;
+    private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
     private final Subscription subscription;
     private final Subscription bufferSubscription;
@@ -108,22 +108,22 @@ public final class Router implements StanzaRouter {
                 });
         delivery = new StanzaDispatcher(parts, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
-        accounts = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
-        presenceTracker.announceWith((endpoint, unavailable) -> {
+        bareJidRouting = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
+        presenceTracker.setUnavailableSender((endpoint, unavailable) -> {
             if (hooks.applyFilters(unavailable, null) == null) {
                 delivery.deliverLocally(endpoint, RecipientMode.EACH, new Envelope(unavailable, null, 0));
             }
         });
         UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
         components = new ComponentRouter(parts, link, delivery, bounces, meters, this::handleUnknownOutcome);
-        returns = new ReturnedStanzaHandler(
+        returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
         failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
-        parts.endpoints().onRemoved(presenceTracker::removed);
+        parts.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
         bus = parts.cluster().bus();
-        bus.onReturned(returns::returned);
+        bus.onReturned(returnedStanzas::returned);
     }
 
     /** Starts receiving frames from other nodes. {@code replication} gets the records of each replication frame. */
@@ -168,7 +168,7 @@ public final class Router implements StanzaRouter {
 
     /** Handles a stanza that a component may or may not have received. */
     private void handleUnknownOutcome(Envelope envelope) {
-        returns.handleUnknownComponentOutcome(envelope.stanza());
+        returnedStanzas.handleUnknownComponentOutcome(envelope.stanza());
     }
 
     private void refused(Envelope envelope, RouteHooks.Refusal refusal) {
@@ -248,7 +248,7 @@ public final class Router implements StanzaRouter {
         if (binding == null || binding.session().equals(excludedEndpoint)) {
             routeToUnboundResource(to, envelope, excludedEndpoint);
         } else if (!delivery.to(binding, RecipientMode.ADDRESS, envelope)) {
-            if (delivery.isHere(binding.node())) {
+            if (delivery.isLocal(binding.node())) {
                 routeToUnboundResource(to, envelope, binding.session());
             } else {
                 bounces.bounce(envelope.stanza(), StanzaBouncer.NODE_UNREACHABLE);
@@ -267,7 +267,7 @@ public final class Router implements StanzaRouter {
     private void routeToUnboundResource(FullJid to, Envelope envelope, @Nullable String excludedEndpoint) {
         Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message && message.type() == Message.Type.CHAT) {
-            accounts.message(to.bareJid(), message, envelope, excludedEndpoint);
+            bareJidRouting.message(to.bareJid(), message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence) {
             meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
@@ -279,9 +279,9 @@ public final class Router implements StanzaRouter {
     private void routeToAccount(BareJid to, Envelope envelope, @Nullable String excludedEndpoint) {
         Stanza stanza = envelope.stanza();
         if (stanza instanceof Message message) {
-            accounts.message(to, message, envelope, excludedEndpoint);
+            bareJidRouting.message(to, message, envelope, excludedEndpoint);
         } else if (stanza instanceof Presence presence) {
-            accounts.presence(to, presence, envelope);
+            bareJidRouting.presence(to, presence, envelope);
         } else {
             meters.count(RouteOutcome.SERVED);
             services.account((Iq) stanza, to, envelope.source());
@@ -302,8 +302,8 @@ public final class Router implements StanzaRouter {
     }
 
     /** Returns whether an audience on this node has the presence of an address. For tests and the console. */
-    public boolean isRemembered(String audience, Jid from) {
-        return presenceTracker.isRemembered(audience, from);
+    public boolean hasPresenceOf(String audience, Jid from) {
+        return presenceTracker.hasPresenceOf(audience, from);
     }
 
     /** Called about once a second. */

@@ -69,7 +69,7 @@ final class ComponentRequests {
     }
 
     /** Completes the matching request, if the response is from the component that was queried. */
-    void answered(Iq iq) {
+    void onResponse(Iq iq) {
         PendingRequest asked = pending.get(iq.id());
         if (asked != null && asked.asked.equals(iq.from())) {
             asked.answer.complete(iq);

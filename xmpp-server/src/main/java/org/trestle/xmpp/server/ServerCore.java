@@ -130,7 +130,7 @@ final class ServerCore {
     private final Supplier<List<String>> connected;
     private final Subscription serving;
     private volatile boolean open = true;
-    private volatile Timers.@Nullable Timer ticking;
+    private volatile Timers.@Nullable Timer tickTimer;
 
     ServerCore(Parts parts) {
         this(parts, parts.cluster().bus()::loop);
@@ -147,7 +147,7 @@ final class ServerCore {
         unbinds = new PendingUnbinds(cluster::serving);
         ComponentNames names = new ComponentNames(parts.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
-        FeatureServices site = new FeatureServices(
+        FeatureServices services = new FeatureServices(
                 cluster,
                 parts.accounts(),
                 parts.callBridges(),
@@ -158,7 +158,7 @@ final class ServerCore {
                 timers,
                 parts.registry());
         RouteHooks hooks = new RouteHooks();
-        features = new FeatureHost(Features.all(), site, hooks, new DeferredRouter(), connected, parts.product());
+        features = new FeatureHost(Features.all(), services, hooks, new DeferredRouter(), connected, parts.product());
         PeerPriorities priorities =
                 new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isInfrastructure);
         memory = new SessionMemory(parts.limits(), endpoints, parts.registry());
@@ -171,7 +171,7 @@ final class ServerCore {
                 cluster, endpoints, router.failover(), timers, parts.limits().management(), memory, priorities);
         router.receiveFrames(replicator::receive);
         requests = new ComponentRequests(router, timers);
-        features.iqResponses(ComponentRequests.PREFIX, requests::answered);
+        features.iqResponses(ComponentRequests.PREFIX, requests::onResponse);
         EndpointContext context = new EndpointContext(
                 router,
                 parts.limits(),
@@ -225,7 +225,7 @@ final class ServerCore {
 
     private void onServingChanged(boolean now) {
         if (!now) {
-            components.end(FENCED);
+            components.endAll(FENCED);
         }
     }
 
@@ -248,7 +248,7 @@ final class ServerCore {
             unbinds.tick();
             router.tick();
             guests.tick();
-            ticking = timers.after(TICK, this::tick);
+            tickTimer = timers.after(TICK, this::tick);
         }
     }
 
@@ -285,7 +285,7 @@ final class ServerCore {
     }
 
     /** The components whose active connection is on this node. */
-    List<DomainJid> activeHere() {
+    List<DomainJid> activeLocalComponents() {
         return connected.get().stream()
                 .filter(domain -> {
                     Attachment active = directory.active(domain);
@@ -319,7 +319,7 @@ final class ServerCore {
     void close(String text, boolean nodeStopping) {
         open = false;
         drainer.close();
-        Timers.Timer timer = ticking;
+        Timers.Timer timer = tickTimer;
         if (timer != null) {
             timer.cancel();
         }
@@ -331,9 +331,9 @@ final class ServerCore {
         if (nodeStopping) {
             sessions.disconnectAll(error);
         } else {
-            sessions.end(error);
+            sessions.endAll(error);
         }
-        components.end(error);
+        components.endAll(error);
         domains.close();
     }
 

@@ -57,11 +57,11 @@ final class StreamDrainer {
     private final Endpoints endpoints;
     private final Sessions sessions;
     private final SessionHandover handover;
-    private final SessionReplicator standby;
+    private final SessionReplicator replicator;
     private final Object lock = new Object();
 
     /** When the drain reached each session, in nanoseconds. */
-    private final Map<String, Long> reached = new HashMap<>();
+    private final Map<String, Long> reachedAtNanos = new HashMap<>();
 
     private @Nullable StreamRedirector otherNodes;
     private @Nullable ComponentDrainer componentDrainer;
@@ -69,7 +69,7 @@ final class StreamDrainer {
     private @Nullable CompletableFuture<Void> shutdown;
     private long shutdownDeadline;
     private Timers.@Nullable Timer next;
-    private Instant began = Instant.EPOCH;
+    private Instant startedAt = Instant.EPOCH;
     private int sessionsPerStep;
     private boolean closed;
 
@@ -83,13 +83,13 @@ final class StreamDrainer {
             Endpoints endpoints,
             Sessions sessions,
             SessionHandover handover,
-            SessionReplicator standby) {
+            SessionReplicator replicator) {
         this.cluster = cluster;
         this.timers = timers;
         this.endpoints = endpoints;
         this.sessions = sessions;
         this.handover = handover;
-        this.standby = standby;
+        this.replicator = replicator;
     }
 
     boolean acceptsClients() {
@@ -144,8 +144,8 @@ final class StreamDrainer {
     }
 
     private void restart() {
-        reached.clear();
-        began = timers.now();
+        reachedAtNanos.clear();
+        startedAt = timers.now();
         sessionsPerStep = Math.max(MIN_SESSIONS_PER_STEP, (sessions.size() + MAX_STEPS - 1) / MAX_STEPS);
         step();
     }
@@ -157,7 +157,7 @@ final class StreamDrainer {
                 return;
             }
             handover.enable(isActive());
-            standby.retire(isActive());
+            replicator.setDraining(isActive());
             updateAccepting();
             if (!isActive()) {
                 return;
@@ -197,43 +197,43 @@ final class StreamDrainer {
     private void disconnectClients() {
         long now = timers.nanos();
         int quota = shutdown == null ? sessionsPerStep : Integer.MAX_VALUE;
-        reached.keySet().removeIf(id -> endpoints.get(id) == null);
+        reachedAtNanos.keySet().removeIf(id -> endpoints.get(id) == null);
         String target = host;
-        StreamRedirector referrals = target == null ? otherNodes : StreamRedirector.to(target);
+        StreamRedirector redirector = target == null ? otherNodes : StreamRedirector.to(target);
         for (Endpoint endpoint : endpoints.all()) {
             if (!(endpoint instanceof ClientSession session) || session.isHalfClosed() || session.isRestoring()) {
                 continue;
             }
             boolean keep = session.isResumable() && handover.isPossible();
-            if (!keep && (referrals == null || !mayRedirect(session, referrals))) {
+            if (!keep && (redirector == null || !mayRedirect(session, redirector))) {
                 continue;
             }
-            Long since = reached.get(session.id());
+            Long since = reachedAtNanos.get(session.id());
             if (since == null) {
                 if (quota-- <= 0) {
                     continue;
                 }
                 // The client of a session that is already detached is not expected soon.
                 since = session.isDetached() ? now - RESUME_GRACE.toNanos() : now;
-                reached.put(session.id(), since);
+                reachedAtNanos.put(session.id(), since);
             }
             if (keep) {
                 handOver(session, Duration.ofNanos(now - since));
-            } else if (referrals != null) {
-                session.leave(
-                        () -> referrals.next(session.stream().connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
+            } else if (redirector != null) {
+                session.redirectWhenDrained(
+                        () -> redirector.next(session.stream().connectionPeer()), now - since > ACK_TIMEOUT.toNanos());
             }
         }
     }
 
     /** A resumable session ends only if the operator has named a host and no other node can continue it. */
-    private boolean mayRedirect(ClientSession session, StreamRedirector referrals) {
+    private boolean mayRedirect(ClientSession session, StreamRedirector redirector) {
         if (session.isResumable()) {
             return sessions.redirectHost() != null;
         }
-        boolean justBound = session.since().isAfter(began)
+        boolean justBound = session.since().isAfter(startedAt)
                 && session.since().plus(ENABLE_GRACE).isAfter(timers.now());
-        return shutdown == null && !justBound && referrals.hasTargets();
+        return shutdown == null && !justBound && redirector.hasTargets();
     }
 
     private void handOver(ClientSession session, Duration waited) {

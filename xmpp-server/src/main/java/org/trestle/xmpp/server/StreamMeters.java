@@ -17,15 +17,15 @@ import org.trestle.xmpp.stream.StreamEndpoint;
 final class StreamMeters implements AutoCloseable {
     private final MeterRegistry registry;
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
-    private final Map<String, List<StreamEndpoint>> counted = new ConcurrentHashMap<>();
+    private final Map<String, List<StreamEndpoint>> endpointsByPort = new ConcurrentHashMap<>();
 
     StreamMeters(MeterRegistry registry) {
         this.registry = registry;
     }
 
-    void add(String kind, String port, StreamEndpoint entrance) {
-        List<StreamEndpoint> all = counted.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
-        all.add(entrance);
+    void add(String kind, String port, StreamEndpoint endpoint) {
+        List<StreamEndpoint> all = endpointsByPort.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
+        all.add(endpoint);
         if (all.size() > 1) {
             return;
         }
@@ -42,7 +42,7 @@ final class StreamMeters implements AutoCloseable {
         meters.add(FunctionCounter.builder(
                         "xmpp.stream",
                         all,
-                        those -> those.stream().mapToLong(total).sum())
+                        endpoints -> endpoints.stream().mapToLong(total).sum())
                 .tag("kind", kind)
                 .tag("port", port)
                 .tag("event", event.name().toLowerCase(Locale.ROOT).replace('_', '-'))

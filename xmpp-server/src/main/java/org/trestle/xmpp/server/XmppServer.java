@@ -285,7 +285,7 @@ public final class XmppServer {
 
     /** Returns the components whose active connection is on this node. Thread-safe. */
     public List<DomainJid> callBridges() {
-        return core.activeHere();
+        return core.activeLocalComponents();
     }
 
     /**

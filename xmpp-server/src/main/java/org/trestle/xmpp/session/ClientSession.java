@@ -36,7 +36,7 @@ public final class ClientSession extends Endpoint {
     private final FullJid jid;
     private volatile WebQuery query;
     private final Sessions sessions;
-    private final SessionPresence ownPresence;
+    private final SessionPresence presenceState;
     private final SessionLifecycle lifecycle;
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManager manager;
@@ -52,12 +52,12 @@ public final class ClientSession extends Endpoint {
         this.query = stream.query();
         this.sessions = sessions;
         this.lifecycle = new SessionLifecycle(phase);
-        this.ownPresence = new SessionPresence(this, sessions);
-        this.manager = sessions.shared().streamManagers().apply(this);
+        this.presenceState = new SessionPresence(this, sessions);
+        this.manager = sessions.sessionContext().streamManagers().apply(this);
     }
 
-    SessionContext shared() {
-        return sessions.shared();
+    SessionContext sessionContext() {
+        return sessions.sessionContext();
     }
 
     @Override
@@ -80,8 +80,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /** Returns the session's presence state, which is confined to its event loop. */
-    public SessionPresence ownPresence() {
-        return ownPresence;
+    public SessionPresence presenceState() {
+        return presenceState;
     }
 
     // Stanzas from the client.
@@ -123,7 +123,7 @@ public final class ClientSession extends Endpoint {
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + jid + " and cannot send as " + from));
         } else if (stanza instanceof Presence sent) {
-            ownPresence.handle(sent);
+            presenceState.handle(sent);
         } else {
             route(stanza.to() == null ? stanza.withTo(jid.bareJid()) : stanza);
         }
@@ -137,7 +137,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public boolean nonza(Element element) {
-        return isClosed() || shared().nonzas().handle(this, element);
+        return isClosed() || sessionContext().nonzas().handle(this, element);
     }
 
     /**
@@ -161,11 +161,11 @@ public final class ClientSession extends Endpoint {
      * (RFC 6121 4.3.2).
      */
     @Override
-    public Delivery probed(Presence probe, @Nullable StanzaSource source) {
+    public Delivery handleProbe(Presence probe, @Nullable StanzaSource source) {
         if (isClosed()) {
             return Delivery.CLOSED;
         }
-        ownPresence.probed(probe);
+        presenceState.handleProbe(probe);
         return Delivery.ACCEPTED;
     }
 
@@ -173,7 +173,7 @@ public final class ClientSession extends Endpoint {
      * Returns the last broadcast presence, or null if the session is not available. Runs on the session's event loop.
      */
     public @Nullable Presence presence() {
-        return ownPresence.last();
+        return presenceState.last();
     }
 
     /** Returns the value of an attribute, or its default. Runs on the session's event loop. */
@@ -236,7 +236,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     protected long stateBytes() {
-        return ownPresence.footprint() + manager.replication().footprint();
+        return presenceState.footprint() + manager.replication().footprint();
     }
 
     /**
@@ -365,9 +365,9 @@ public final class ClientSession extends Endpoint {
      * Ends a session that no other node can continue, as soon as the client has acknowledged what it was sent. Called repeatedly until
      * the session is over.
      *
-     * @param last whether to stop waiting; unacknowledged stanzas are then rerouted by {@link StreamManager#releaseQueue}
+     * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by {@link StreamManager#releaseQueue}
      */
-    public void leave(Supplier<StreamError> redirect, boolean last) {
+    public void redirectWhenDrained(Supplier<StreamError> redirect, boolean overdue) {
         onLoop(() -> {
             if (!isOpen() || (isResumable() && sessions.redirectHost() == null)) {
                 return;
@@ -377,7 +377,7 @@ public final class ClientSession extends Endpoint {
                 return;
             }
             setCsiQueue(null);
-            if (last || (isKeepingUp() && manager.hasAcknowledged(manager.sent()))) {
+            if (overdue || (isKeepingUp() && manager.hasAcknowledged(manager.sent()))) {
                 closeGracefully(redirect.get());
                 sessions.unbind(jid, id());
             } else {
@@ -442,7 +442,7 @@ public final class ClientSession extends Endpoint {
             sessions.unregister(this);
         } else {
             manager.recordFinalCount();
-            sessions.ended(this);
+            sessions.removeEnded(this);
         }
         manager.releaseQueue();
     }

@@ -30,7 +30,7 @@ public final class SessionAdmission {
     /** Each entry belongs to a connection without a session, so the budget for those bounds this queue. */
     private final Queue<Runnable> waiting = new ArrayDeque<>();
 
-    private int claiming;
+    private int inFlight;
 
     SessionAdmission(SessionCapacity capacity, MeterRegistry registry) {
         this.capacity = capacity;
@@ -85,22 +85,22 @@ public final class SessionAdmission {
     }
 
     /** Starts a resumption or a reserved binding at once. It delays the new bindings while it is in progress. */
-    public <T> CompletionStage<T> immediately(Supplier<CompletionStage<T>> claim) {
+    public <T> CompletionStage<T> startNow(Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
-            claiming++;
+            inFlight++;
         }
         return run(claim);
     }
 
     /** Starts a new binding now if few claims are in progress, or else later on {@code loop}. */
-    public <T> CompletionStage<T> inTurn(Executor loop, Supplier<CompletionStage<T>> claim) {
+    public <T> CompletionStage<T> startOrEnqueue(Executor loop, Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
-            if (claiming >= capacity.concurrentClaims()) {
-                CompletableFuture<Void> turn = new CompletableFuture<>();
-                waiting.add(() -> turn.complete(null));
-                return turn.thenComposeAsync(due -> run(claim), loop);
+            if (inFlight >= capacity.concurrentClaims()) {
+                CompletableFuture<Void> slot = new CompletableFuture<>();
+                waiting.add(() -> slot.complete(null));
+                return slot.thenComposeAsync(due -> run(claim), loop);
             }
-            claiming++;
+            inFlight++;
         }
         return run(claim);
     }
@@ -120,9 +120,9 @@ public final class SessionAdmission {
     private void finished() {
         Runnable next;
         synchronized (lock) {
-            next = claiming <= capacity.concurrentClaims() ? waiting.poll() : null;
+            next = inFlight <= capacity.concurrentClaims() ? waiting.poll() : null;
             if (next == null) {
-                claiming--;
+                inFlight--;
             }
         }
         if (next != null) {

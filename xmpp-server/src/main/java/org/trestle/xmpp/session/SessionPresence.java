@@ -55,7 +55,7 @@ public final class SessionPresence {
         switch (sent.type()) {
             case AVAILABLE, UNAVAILABLE -> {
                 if (to == null) {
-                    announce(sent.withFrom(jid));
+                    broadcast(sent.withFrom(jid));
                 } else {
                     sendDirected(sent, to);
                 }
@@ -63,7 +63,7 @@ public final class SessionPresence {
             // RFC 6121 3.1.2: a subscription is between accounts, not resources.
             case SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED -> {
                 if (to != null) {
-                    session.shared()
+                    session.sessionContext()
                             .rules()
                             .subscription(session, sent.withTo(to.bare()).withFrom(jid.bareJid()));
                 }
@@ -106,7 +106,7 @@ public final class SessionPresence {
      * Handles broadcast presence (RFC 6121 4.2, 4.4, 4.5). The directory is updated first, so that any contact who
      * learns that this resource is available can route stanzas to it.
      */
-    private void announce(Presence sent) {
+    private void broadcast(Presence sent) {
         Integer priority = priority(sent);
         if (priority == null && sent.type() == Presence.Type.AVAILABLE) {
             bounce(
@@ -125,7 +125,7 @@ public final class SessionPresence {
                         : Availability.available(priority),
                 carbons);
         if (pendingBroadcastSerial == 0 && Arrays.equals(attributes, published)) {
-            announced(sent);
+            applyBroadcast(sent);
             return;
         }
         int number = ++lastBroadcastSerial;
@@ -137,7 +137,7 @@ public final class SessionPresence {
                     if (pendingBroadcastSerial == number) {
                         pendingBroadcastSerial = 0;
                         if (failed == null) {
-                            announced(sent);
+                            applyBroadcast(sent);
                         } else if (!session.willResend()) {
                             published = Availability.connected();
                             bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
@@ -174,7 +174,7 @@ public final class SessionPresence {
         return session.admission().admitsState(now, now + bytes);
     }
 
-    private void announced(Presence sent) {
+    private void applyBroadcast(Presence sent) {
         if (session.isClosed() || session.willResend()) {
             return;
         }
@@ -196,7 +196,7 @@ public final class SessionPresence {
             }
         }
         if (available || wasAvailable) {
-            session.shared().rules().broadcast(session, sent, !wasAvailable);
+            session.sessionContext().rules().broadcast(session, sent, !wasAvailable);
         }
         if (available) {
             sendMessageOfTheDay();
@@ -250,10 +250,10 @@ public final class SessionPresence {
 
     /** Removes and returns the matching recipients of directed presence; the caller sends them unavailable presence. */
     public Set<Jid> removeDirected(Predicate<Jid> filter) {
-        Set<Jid> forgotten = new LinkedHashSet<>(directed);
-        forgotten.removeIf(filter.negate());
-        directed.removeAll(forgotten);
-        return forgotten;
+        Set<Jid> removed = new LinkedHashSet<>(directed);
+        removed.removeIf(filter.negate());
+        directed.removeAll(removed);
+        return removed;
     }
 
     /**
@@ -281,14 +281,14 @@ public final class SessionPresence {
     }
 
     private boolean isSubscriber(Jid watcher) {
-        return session.shared().rules().isSubscriber(session.address().bareJid(), watcher);
+        return session.sessionContext().rules().isSubscriber(session.address().bareJid(), watcher);
     }
 
     /**
      * Answers probes from the account's own resources, its subscribers and recipients of directed presence (RFC 6121
      * 4.3.2).
      */
-    void probed(Presence probe) {
+    void handleProbe(Presence probe) {
         Presence current = last;
         Jid from = probe.from();
         if (from != null && current != null && mayProbe(from)) {

@@ -35,7 +35,7 @@ public final class Sessions implements AutoCloseable {
     private final Cluster cluster;
     private final Endpoints endpoints;
     private final PendingUnbinds unbinds;
-    private final SessionContext shared;
+    private final SessionContext sessionContext;
     private final EndpointContext context;
     private final StreamFeatures features;
     private final Subscription subscription;
@@ -51,15 +51,15 @@ public final class Sessions implements AutoCloseable {
             Cluster cluster,
             Endpoints endpoints,
             PendingUnbinds unbinds,
-            SessionContext shared,
+            SessionContext sessionContext,
             StreamFeatures features,
             MeterRegistry registry) {
-        this.context = shared.endpoint();
+        this.context = sessionContext.endpoint();
         this.admission = new SessionAdmission(context.limits().capacity(), registry);
         this.cluster = cluster;
         this.endpoints = endpoints;
         this.unbinds = unbinds;
-        this.shared = shared;
+        this.sessionContext = sessionContext;
         this.features = features;
         this.settings = new SessionSettings(cluster.tables(), context.limits());
         this.subscription = cluster.directory().listen(new Directory.Listener() {
@@ -71,8 +71,8 @@ public final class Sessions implements AutoCloseable {
         this.accountSubscription = cluster.tables().watch(ACCOUNTS, this::onAccountChanged);
     }
 
-    public SessionContext shared() {
-        return shared;
+    public SessionContext sessionContext() {
+        return sessionContext;
     }
 
     public SessionAdmission admission() {
@@ -175,7 +175,7 @@ public final class Sessions implements AutoCloseable {
     }
 
     /** Unregisters an ended session and removes its directory entry. Called once per session, on its event loop. */
-    void ended(ClientSession session) {
+    void removeEnded(ClientSession session) {
         unregister(session);
         FullJid jid = session.address();
         Binding now = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
@@ -253,7 +253,7 @@ public final class Sessions implements AutoCloseable {
     }
 
     /** Ends all sessions with this error. Call {@link #close} first to prevent new bindings. */
-    public void end(StreamError error) {
+    public void endAll(StreamError error) {
         for (Endpoint endpoint : endpoints.all()) {
             if (endpoint instanceof ClientSession) {
                 endpoint.close(error);

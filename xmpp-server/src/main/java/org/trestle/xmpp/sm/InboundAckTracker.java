@@ -85,7 +85,7 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /** Starts the XEP-0198 count with the next stanza. */
-    void begin() {
+    void startCounting() {
         uncounted = received;
     }
 
@@ -177,13 +177,13 @@ public final class InboundAckTracker implements InboundCounter {
                 return; // Commits may have failed without an error to the client, which must send them again.
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
-            raise(withoutReplica ? count : replicatedCount, count);
+            raiseCounts(withoutReplica ? count : replicatedCount, count);
             answer();
             advanceSafeCount();
         }));
     }
 
-    private void raise(int newSafe, int newDelivered) {
+    private void raiseCounts(int newSafe, int newDelivered) {
         // Counts wrap around, so they are compared by subtraction.
         if (newSafe - safe > 0) {
             safe = newSafe;
@@ -204,7 +204,7 @@ public final class InboundAckTracker implements InboundCounter {
             acknowledgedEarly = true;
             pendingCommits.whenSettled(() -> acknowledgedEarly = host.isSuperseded());
         }
-        raise(received - uncounted, received - uncounted);
+        raiseCounts(received - uncounted, received - uncounted);
         return safe;
     }
 

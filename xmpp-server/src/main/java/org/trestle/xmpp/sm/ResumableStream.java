@@ -94,7 +94,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
             return null;
         }
         mode = Mode.ENABLED;
-        inbound.begin();
+        inbound.startCounting();
         if (!resume || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }
@@ -140,7 +140,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (mode == Mode.DISABLED) {
             return session.stream().send(stanza);
         }
-        UnacknowledgedQueue.Sent sent = new UnacknowledgedQueue.Sent(
+        UnacknowledgedQueue.SentStanza sent = new UnacknowledgedQueue.SentStanza(
                 stanza, copy, context.timers().now(), shared.position().getAsLong());
         if (mode == Mode.RESTORING) {
             replication.bufferUntilRestored(sent, origin);
@@ -298,8 +298,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
                                 session.end(null);
                             }
                         }));
-        context.meters().lost();
-        session.disconnected();
+        context.meters().detached();
+        session.onDisconnected();
     }
 
     /**
@@ -322,7 +322,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
             return new ResumeResult.Broken(error);
         }
         if (!session.isDetached()) {
-            session.disconnected();
+            session.onDisconnected();
             session.stream()
                     .abandon(StreamError.of(
                             StreamError.Condition.CONFLICT, "this session was resumed on another stream"));
@@ -330,7 +330,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         session.lifecycle().attach();
         ackRequested = false;
         cancelExpiry();
-        session.reconnected(other);
+        session.attachStream(other);
         resend();
         session.setCsiQueue(null);
         context.meters().resumed();
@@ -371,9 +371,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
             return;
         }
         replication.stop();
-        List<UnacknowledgedQueue.Sent> left = new ArrayList<>(unacknowledged.drain());
+        List<UnacknowledgedQueue.SentStanza> left = new ArrayList<>(unacknowledged.drain());
         left.addAll(replication.drainBuffered());
-        for (UnacknowledgedQueue.Sent sent : left) {
+        for (UnacknowledgedQueue.SentStanza sent : left) {
             shared.failover()
                     .rerouteUnacknowledged(sent.stanza(), sent.copy(), sent.at(), sent.position(), session.id());
         }

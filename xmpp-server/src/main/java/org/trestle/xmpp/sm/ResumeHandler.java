@@ -63,14 +63,14 @@ public final class ResumeHandler implements SessionResumer {
                 && (binding.waiting() || !binding.node().equals(cluster.self()))) {
             SessionAdmission admission = sessions.admission();
             return sessions.accepting() && (local != null || admission.admitsResumption(sessions.priorityOf(account)))
-                    ? admission.immediately(() -> remote.resume(stream, binding, handled))
+                    ? admission.startNow(() -> remote.resume(stream, binding, handled))
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (local != null && binding != null) {
             // The entry that ends this node's epoch has not been applied yet.
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
-        sessions.context().meters().notResumed();
+        sessions.context().meters().resumptionRefused();
         return CompletableFuture.completedFuture(
                 new ResumeResult.Failed(StanzaError.Condition.ITEM_NOT_FOUND, history.handledCount(id, account)));
     }

@@ -22,7 +22,7 @@ public interface StreamReplication extends SessionReplication {
     boolean isReplicated();
 
     /** Replicates an outbound stanza that has been added to the unacknowledged queue. */
-    void replicate(UnacknowledgedQueue.Sent sent, @Nullable StanzaSource source, StanzaOrigin origin);
+    void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin);
 
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();
@@ -40,10 +40,10 @@ public interface StreamReplication extends SessionReplication {
     void discardWithheld();
 
     /** Keeps an outbound stanza of a migrating session until its replica has been restored. */
-    void bufferUntilRestored(UnacknowledgedQueue.Sent sent, StanzaOrigin origin);
+    void bufferUntilRestored(UnacknowledgedQueue.SentStanza sent, StanzaOrigin origin);
 
     /** Removes and returns the stanzas that {@link #bufferUntilRestored} has kept, because the session has closed. */
-    List<UnacknowledgedQueue.Sent> drainBuffered();
+    List<UnacknowledgedQueue.SentStanza> drainBuffered();
 
     /** Adapts replication to the memory that is available. It is called about once a second. */
     void tick();

@@ -21,10 +21,10 @@ public final class UnacknowledgedQueue {
      * @param at when it was first sent
      * @param position the directory's log index on this node at that time
      */
-    public record Sent(Stanza stanza, boolean copy, Instant at, long position) {
+    public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
         /** Wraps a stanza from the log that the session's node did not report as sent before it failed. */
-        public static Sent fromLog(Stanza stanza) {
-            return new Sent(stanza, true, Instant.EPOCH, 0);
+        public static SentStanza fromLog(Stanza stanza) {
+            return new SentStanza(stanza, true, Instant.EPOCH, 0);
         }
 
         private boolean isFromLog() {
@@ -32,7 +32,7 @@ public final class UnacknowledgedQueue {
         }
     }
 
-    private final Queue<Sent> queue = new ArrayDeque<>(4);
+    private final Queue<SentStanza> queue = new ArrayDeque<>(4);
     private final Consumer<Stanza> retain;
     private final Consumer<Stanza> release;
     private long bytes;
@@ -44,7 +44,7 @@ public final class UnacknowledgedQueue {
         this.release = release;
     }
 
-    public void add(Sent sent) {
+    public void add(SentStanza sent) {
         queue.add(sent);
         bytes += sent.stanza().footprint();
         retain.accept(sent.stanza());
@@ -79,7 +79,7 @@ public final class UnacknowledgedQueue {
         return bytes;
     }
 
-    public List<Sent> all() {
+    public List<SentStanza> all() {
         return List.copyOf(queue);
     }
 
@@ -96,19 +96,21 @@ public final class UnacknowledgedQueue {
      *     only the standby read from the log.
      * @param now the send time to record for those stanzas from the log
      */
-    public void restore(int count, List<Sent> sent, @Nullable Integer clientCount, Instant now) {
+    public void restore(int count, List<SentStanza> sent, @Nullable Integer clientCount, Instant now) {
         acknowledged = count;
         sent.stream().filter(each -> !each.isFromLog()).forEach(this::add);
         if (clientCount != null && !acknowledge(clientCount) && clientCount - acknowledged > queue.size()) {
             drain();
             acknowledged = clientCount;
         }
-        sent.stream().filter(Sent::isFromLog).forEach(each -> add(new Sent(each.stanza, each.copy, now, 0)));
+        sent.stream()
+                .filter(SentStanza::isFromLog)
+                .forEach(each -> add(new SentStanza(each.stanza, each.copy, now, 0)));
     }
 
     /** Removes and returns all stanzas. */
-    List<Sent> drain() {
-        List<Sent> all = all();
+    List<SentStanza> drain() {
+        List<SentStanza> all = all();
         acknowledged = sent();
         all.forEach(sent -> release.accept(sent.stanza()));
         queue.clear();

@@ -39,8 +39,8 @@ final class ComponentRequestsTest {
         Peer other = cluster.node(0).component("cb2");
         assertEquals(
                 List.of(CB1, DomainJid.of("cb2.trestle.test")),
-                cluster.node(0).core.activeHere());
-        assertEquals(List.of(), cluster.node(1).core.activeHere());
+                cluster.node(0).core.activeLocalComponents());
+        assertEquals(List.of(), cluster.node(1).core.activeLocalComponents());
         CompletableFuture<Iq> answer =
                 cluster.node(0).core.requests().ask(CB1, QUESTION).toCompletableFuture();
         Iq asked = (Iq) bridge.expect();

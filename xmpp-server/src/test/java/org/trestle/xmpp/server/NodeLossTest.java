@@ -103,7 +103,7 @@ final class NodeLossTest {
         carol.chat(second.jid, "hello");
         second.expectMessage("hello");
         first.expectNothing();
-        await(() -> cluster.node(2).core.router().isRemembered("@cb1.trestle.test", alice.jid));
+        await(() -> cluster.node(2).core.router().hasPresenceOf("@cb1.trestle.test", alice.jid));
         cluster.kill(cluster.node(0));
         cluster.declareLost(cluster.node(0));
         second.expectPresence(Presence.Type.UNAVAILABLE, alice.jid);

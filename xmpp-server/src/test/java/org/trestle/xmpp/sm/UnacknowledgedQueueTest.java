@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.sm.UnacknowledgedQueue.Sent;
+import org.trestle.xmpp.sm.UnacknowledgedQueue.SentStanza;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -23,8 +23,8 @@ final class UnacknowledgedQueueTest {
         return new Message(Message.Type.CHAT, null, null, id, null, Payload.EMPTY);
     }
 
-    private static Sent sent(String id) {
-        return new Sent(stanza(id), false, NOW, 1);
+    private static SentStanza sent(String id) {
+        return new SentStanza(stanza(id), false, NOW, 1);
     }
 
     /** Asserts the queued stanzas, and that exactly those are charged. */
@@ -70,7 +70,7 @@ final class UnacknowledgedQueueTest {
 
     @Test
     void aClientAheadOfTheReplicaStillGetsTheStanzasThatOnlyTheStandbyReadFromTheLog() {
-        queue.restore(10, List.of(sent("a"), Sent.fromLog(stanza("room"))), 14, NOW);
+        queue.restore(10, List.of(sent("a"), SentStanza.fromLog(stanza("room"))), 14, NOW);
         assertQueued("room");
         assertEquals(15, queue.sent());
         assertEquals(NOW, queue.all().get(0).at());

@@ -108,7 +108,7 @@ final class BlockListCache implements RouteHooks.Filter {
             }
             boolean broadcast = presence.type() == Presence.Type.AVAILABLE
                     && !(source instanceof ClientSession session
-                            && session.ownPresence().hasDirectedPresenceTo(to));
+                            && session.presenceState().hasDirectedPresenceTo(to));
             return broadcast || source == null ? SILENT : BLOCKED;
         }
         return BLOCKED;

@@ -89,7 +89,7 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
 
     /** Sends unavailable presence to the blocked JIDs that have received this session's presence. */
     private void withdrawPresence(ClientSession session, BlockList list, Set<Jid> blocked) {
-        for (Jid recipient : session.ownPresence().removeDirected(list::blocks)) {
+        for (Jid recipient : session.presenceState().removeDirected(list::blocks)) {
             sendUnavailable(session, recipient);
         }
         for (Jid jid : blocked) {

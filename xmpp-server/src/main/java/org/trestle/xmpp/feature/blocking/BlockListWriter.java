@@ -38,10 +38,10 @@ final class BlockListWriter {
             request.refuse(StanzaError.of(Condition.NOT_ALLOWED));
             return;
         }
-        sender.hold(request);
+        sender.pauseReading(request);
         sender.deferAckUntil(turns.submit(sender.address().bareJid(), () -> attempt(sender, request, edit, 1))
                 .whenComplete((done, failed) -> {
-                    sender.release(request);
+                    sender.resumeReading(request);
                     if (failed != null && !sender.willResend()) {
                         request.refuse(unwritten(failed));
                     }

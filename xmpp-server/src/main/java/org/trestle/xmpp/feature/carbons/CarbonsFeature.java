@@ -54,7 +54,7 @@ public final class CarbonsFeature implements Feature {
             request.refuse(StanzaError.of(StanzaError.Condition.NOT_ALLOWED));
             return;
         }
-        session.ownPresence().setCarbons(on).whenComplete((done, failed) -> {
+        session.presenceState().setCarbons(on).whenComplete((done, failed) -> {
             if (failed == null) {
                 request.answer();
             } else {

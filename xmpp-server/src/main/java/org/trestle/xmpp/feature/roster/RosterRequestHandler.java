@@ -187,10 +187,10 @@ final class RosterRequestHandler {
             return;
         }
         Object turn = new Object();
-        session.hold(turn);
+        session.pauseReading(turn);
         session.deferAckUntil(rosters.change(session, other, plan)
                 .whenComplete((draft, failed) -> session.runLater(() -> {
-                    session.release(turn);
+                    session.resumeReading(turn);
                     StanzaError refusal =
                             failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
                     if (refusal == null) {

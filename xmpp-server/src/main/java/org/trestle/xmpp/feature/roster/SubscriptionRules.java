@@ -135,12 +135,12 @@ final class SubscriptionRules implements PresenceRules {
             return;
         }
         Object turn = new Object();
-        session.hold(turn);
+        session.pauseReading(turn);
         CompletionStage<RosterUpdate> changed =
                 rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs));
         session.pending(stamped, changed);
         session.deferAckUntil(changed.whenComplete((draft, failed) -> session.runLater(() -> {
-            session.release(turn);
+            session.resumeReading(turn);
             StanzaError refusal = failed == null ? draft.refusal() : StanzaError.of(Condition.INTERNAL_SERVER_ERROR);
             if (refusal == null) {
                 draft.onward().forEach(stanza -> router.route(stanza, session));

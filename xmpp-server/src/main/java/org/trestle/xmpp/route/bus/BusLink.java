@@ -75,16 +75,16 @@ public final class BusLink {
                 envelope.source() == null ? null : envelope.priority());
     }
 
-    private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult verdict) {
-        if (verdict == NodeBus.SendResult.UNREACHABLE) {
+    private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult result) {
+        if (result == NodeBus.SendResult.UNREACHABLE) {
             return false;
         }
         meters.count(envelope.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
         StanzaSource source = envelope.source();
-        if (verdict == NodeBus.SendResult.CONGESTED && source != null) {
+        if (result == NodeBus.SendResult.CONGESTED && source != null) {
             Congestion congestion = new Congestion(node);
-            source.hold(congestion);
-            bus.onWritable(node, () -> source.release(congestion));
+            source.pauseReading(congestion);
+            bus.onWritable(node, () -> source.resumeReading(congestion));
         }
         return true;
     }

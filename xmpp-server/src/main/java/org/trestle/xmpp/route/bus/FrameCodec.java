@@ -111,15 +111,15 @@ public final class FrameCodec {
         return out;
     }
 
-    public static ByteBuf encode(ByteBufAllocator allocator, Frame.ConnectionClosed over) {
+    public static ByteBuf encode(ByteBufAllocator allocator, Frame.ConnectionClosed closed) {
         ByteBuf out = allocator.buffer(64).writeByte(FrameType.CONNECTION_CLOSED);
-        StanzaCodec.text(out, over.connection());
+        StanzaCodec.text(out, closed.connection());
         return out;
     }
 
-    public static ByteBuf encode(ByteBufAllocator allocator, Frame.ComponentDisconnected away) {
+    public static ByteBuf encode(ByteBufAllocator allocator, Frame.ComponentDisconnected disconnected) {
         ByteBuf out = allocator.buffer(64).writeByte(FrameType.COMPONENT_DISCONNECTED);
-        StanzaCodec.text(out, away.domain());
+        StanzaCodec.text(out, disconnected.domain());
         return out;
     }
 
@@ -160,8 +160,8 @@ public final class FrameCodec {
                             Jid.of(StanzaCodec.text(in)));
                 default -> throw new IllegalArgumentException("frame of kind " + kind);
             };
-        } catch (IndexOutOfBoundsException cut) {
-            throw new IllegalArgumentException("frame is cut short", cut);
+        } catch (IndexOutOfBoundsException truncated) {
+            throw new IllegalArgumentException("frame is cut short", truncated);
         }
     }
 

@@ -55,12 +55,12 @@ public final class RemoteSource implements StanzaSource {
     }
 
     @Override
-    public void hold(Object holder) {
+    public void pauseReading(Object holder) {
         link.flow(node, new Frame.FlowControl(false, address, name(holder)));
     }
 
     @Override
-    public void release(Object holder) {
+    public void resumeReading(Object holder) {
         link.flow(node, new Frame.FlowControl(true, address, name(holder)));
     }
 

@@ -14,7 +14,7 @@ public final class RouteMeters {
     private final Map<StanzaError.Condition, Counter> bounces = new EnumMap<>(StanzaError.Condition.class);
     private final Counter untracked;
     private final Counter announced;
-    private final Counter noComponent;
+    private final Counter componentUnavailable;
 
     public RouteMeters(MeterRegistry registry) {
         for (RouteOutcome outcome : RouteOutcome.values()) {
@@ -27,7 +27,7 @@ public final class RouteMeters {
             bounces.put(condition, registry.counter("xmpp.route.bounced", "condition", condition.elementName()));
         }
         untracked = registry.counter("xmpp.presence.untracked");
-        noComponent = registry.counter("xmpp.route.component-away");
+        componentUnavailable = registry.counter("xmpp.route.component-away");
         announced = registry.counter("xmpp.presence.announced");
     }
 
@@ -55,8 +55,8 @@ public final class RouteMeters {
     }
 
     /** Counts stanzas that were bounced because a disconnected component did not reconnect in time. */
-    public void noComponent(int count) {
-        noComponent.increment(count);
+    public void componentUnavailable(int count) {
+        componentUnavailable.increment(count);
     }
 
     /** Counts unavailable presence that the server sent on behalf of an ended session. */

@@ -56,7 +56,7 @@ final class ComponentConnectionSelector {
             if (reconnectBuffer.block(domain, envelope)) {
                 resendQueue.await(domain);
             } else {
-                bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+                bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_DISCONNECTED);
             }
         } else if (active == null) {
             routeWithoutConnection(domain, envelope);
@@ -67,14 +67,14 @@ final class ComponentConnectionSelector {
 
     private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope envelope) {
         boolean isTracked = receiptsEnabled.getAsBoolean()
-                && !delivery.isHere(connection.node())
+                && !delivery.isLocal(connection.node())
                 && envelope.hops() <= Envelope.MAX_HOPS;
         if (!isTracked) {
             return delivery.to(connection.node(), connection.connection(), recipient, envelope);
         }
         ComponentResendQueue.Outcome outcome = resendQueue.send(connection, envelope);
         if (outcome == ComponentResendQueue.Outcome.REFUSED) {
-            bounces.bounce(envelope.asSent(), StanzaBouncer.SLOW);
+            bounces.bounce(envelope.asSent(), StanzaBouncer.QUEUE_FULL);
         }
         return outcome != ComponentResendQueue.Outcome.UNREACHABLE;
     }
@@ -84,20 +84,20 @@ final class ComponentConnectionSelector {
      * its stream ends; after that they are buffered until the component reconnects.
      */
     private void routeWithoutConnection(String domain, Envelope envelope) {
-        Endpoint leaving = reconnectBuffer.isReconnecting(domain)
+        Endpoint draining = reconnectBuffer.isReconnecting(domain)
                 ? endpoints.ofAudience(Endpoint.COMPONENT_AUDIENCE + domain)
                 : null;
-        boolean delivered = leaving != null && delivery.deliverLocally(leaving, RecipientMode.ONLY, envelope);
+        boolean delivered = draining != null && delivery.deliverLocally(draining, RecipientMode.ONLY, envelope);
         if (!delivered && !reconnectBuffer.buffer(domain, envelope)) {
-            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_DISCONNECTED);
         }
     }
 
     /** Falls back to an older connection when a newer one is gone. */
-    private void routeToStandby(String domain, Envelope envelope, String gone) {
+    private void routeToStandby(String domain, Envelope envelope, String closedConnection) {
         long below = Long.MAX_VALUE;
         for (Attachment attachment : directory.attachments(domain)) {
-            if (attachment.connection().equals(gone)) {
+            if (attachment.connection().equals(closedConnection)) {
                 below = attachment.index();
             }
         }
@@ -107,7 +107,7 @@ final class ComponentConnectionSelector {
             }
         }
         if (!reconnectBuffer.buffer(domain, envelope)) {
-            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_AWAY);
+            bounces.bounce(envelope.asSent(), StanzaBouncer.COMPONENT_DISCONNECTED);
         }
     }
 }

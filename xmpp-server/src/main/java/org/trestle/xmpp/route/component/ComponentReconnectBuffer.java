@@ -38,13 +38,13 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     /** The components that are expected to reconnect, with the seconds left to do so. */
     private final Map<String, Integer> reconnecting = new ConcurrentHashMap<>();
 
-    private final Map<Lane, Queued> queues = new ConcurrentHashMap<>();
+    private final Map<QueueKey, StanzaQueue> queues = new ConcurrentHashMap<>();
     /** For each component, the number of stanzas bounced since the last log message. */
     private final Map<String, Integer> bouncedCounts = new ConcurrentHashMap<>();
 
-    private record Lane(String domain, EventExecutor loop) {}
+    private record QueueKey(String domain, EventExecutor loop) {}
 
-    private static final class Queued {
+    private static final class StanzaQueue {
         final List<Envelope> all = new ArrayList<>();
         long bytes;
         /** Whether the queue waits for older unconfirmed stanzas, even if the component is connected. */
@@ -81,7 +81,7 @@ final class ComponentReconnectBuffer implements Directory.Listener {
 
     /** Queues a stanza behind already buffered ones. Returns false if there are none, or there is no room. */
     boolean appendIfBuffering(String domain, Envelope envelope) {
-        return !queues.isEmpty() && queues.containsKey(new Lane(domain, loop.get())) && buffer(domain, envelope);
+        return !queues.isEmpty() && queues.containsKey(new QueueKey(domain, loop.get())) && buffer(domain, envelope);
     }
 
     /**
@@ -90,16 +90,16 @@ final class ComponentReconnectBuffer implements Directory.Listener {
      */
     boolean buffer(String domain, Envelope envelope) {
         EventExecutor here = loop.get();
-        Lane lane = new Lane(domain, here);
-        if (!here.inEventLoop() || !(isReconnecting(domain) || queues.containsKey(lane))) {
+        QueueKey key = new QueueKey(domain, here);
+        if (!here.inEventLoop() || !(isReconnecting(domain) || queues.containsKey(key))) {
             return false;
         }
-        Queued waiting = queues.computeIfAbsent(lane, known -> new Queued());
-        if (!add(domain, waiting, envelope)) {
+        StanzaQueue queue = queues.computeIfAbsent(key, known -> new StanzaQueue());
+        if (!add(domain, queue, envelope)) {
             return false;
         }
-        if (!isReconnecting(domain) && !waiting.isBlocked) {
-            release(lane, false); // The component reconnected after the check above.
+        if (!isReconnecting(domain) && !queue.isBlocked) {
+            release(key, false); // The component reconnected after the check above.
         }
         return true;
     }
@@ -109,33 +109,33 @@ final class ComponentReconnectBuffer implements Directory.Listener {
      * on an event loop.
      */
     boolean block(String domain, Envelope envelope) {
-        Queued waiting = queues.computeIfAbsent(new Lane(domain, loop.get()), known -> new Queued());
-        waiting.isBlocked = true;
-        return add(domain, waiting, envelope);
+        StanzaQueue queue = queues.computeIfAbsent(new QueueKey(domain, loop.get()), known -> new StanzaQueue());
+        queue.isBlocked = true;
+        return add(domain, queue, envelope);
     }
 
     /** Removes and returns the stanzas that this event loop has buffered for the component. */
     List<Envelope> drain(String domain) {
-        Queued waiting = queues.isEmpty() ? null : remove(new Lane(domain, loop.get()));
-        return waiting == null ? List.of() : waiting.all;
+        StanzaQueue queue = queues.isEmpty() ? null : remove(new QueueKey(domain, loop.get()));
+        return queue == null ? List.of() : queue.all;
     }
 
-    private @Nullable Queued remove(Lane lane) {
-        Queued waiting = queues.remove(lane);
-        if (waiting != null) {
-            memory.routing().release(waiting.bytes);
+    private @Nullable StanzaQueue remove(QueueKey key) {
+        StanzaQueue queue = queues.remove(key);
+        if (queue != null) {
+            memory.routing().release(queue.bytes);
         }
-        return waiting;
+        return queue;
     }
 
-    private boolean add(String domain, Queued waiting, Envelope envelope) {
+    private boolean add(String domain, StanzaQueue queue, Envelope envelope) {
         int size = envelope.stanza().footprint();
-        if (!memory.tryAcquireRouting(size, envelope.priority(), waiting.bytes, MAX_QUEUE_BYTES)) {
+        if (!memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_QUEUE_BYTES)) {
             recordBounced(domain, 1);
             return false;
         }
-        waiting.bytes += size;
-        waiting.all.add(envelope);
+        queue.bytes += size;
+        queue.all.add(envelope);
         return true;
     }
 
@@ -176,30 +176,30 @@ final class ComponentReconnectBuffer implements Directory.Listener {
 
     private void recordBounced(String domain, int count) {
         bouncedCounts.merge(domain, count, Integer::sum);
-        meters.noComponent(count);
+        meters.componentUnavailable(count);
     }
 
-    private void release(String domain, boolean late) {
-        for (Lane lane : queues.keySet()) {
-            if (lane.domain().equals(domain)) {
-                release(lane, late);
+    private void release(String domain, boolean timedOut) {
+        for (QueueKey key : queues.keySet()) {
+            if (key.domain().equals(domain)) {
+                release(key, timedOut);
             }
         }
     }
 
-    private void release(Lane lane, boolean late) {
+    private void release(QueueKey key, boolean timedOut) {
         try {
-            lane.loop().execute(() -> {
-                Queued waiting = remove(lane);
-                if (waiting != null) {
-                    if (late && directory.active(lane.domain()) == null) {
-                        recordBounced(lane.domain(), waiting.all.size());
+            key.loop().execute(() -> {
+                StanzaQueue queue = remove(key);
+                if (queue != null) {
+                    if (timedOut && directory.active(key.domain()) == null) {
+                        recordBounced(key.domain(), queue.all.size());
                     }
-                    waiting.all.forEach(router);
+                    queue.all.forEach(router);
                 }
             });
         } catch (RejectedExecutionException stopped) {
-            remove(lane);
+            remove(key);
         }
     }
 }

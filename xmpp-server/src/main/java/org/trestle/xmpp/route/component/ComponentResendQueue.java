@@ -60,7 +60,7 @@ final class ComponentResendQueue {
         /** Whether newer stanzas are blocked until this queue is empty. */
         volatile boolean awaited;
 
-        int seconds;
+        int secondsWithoutReceipt;
 
         ConnectionQueue(long id, EventExecutor loop, Attachment to, Budget budget) {
             this.budget = budget;
@@ -70,7 +70,7 @@ final class ComponentResendQueue {
         }
 
         boolean isSettled() {
-            for (int last = written; settled - last < 0; settled++) {
+            for (int lastQueueNumber = written; settled - lastQueueNumber < 0; settled++) {
                 release(unconfirmed.remove().stanza().footprint());
             }
             return unconfirmed.isEmpty();
@@ -87,12 +87,12 @@ final class ComponentResendQueue {
     private final ComponentReconnectBuffer reconnectBuffer;
     private final SessionMemory memory;
     private final Rerouter rerouter;
-    private final Consumer<Envelope> unknown;
+    private final Consumer<Envelope> onUnknownOutcome;
     private final Map<Long, ConnectionQueue> queues = new ConcurrentHashMap<>();
     /** A random value that distinguishes this process's queue IDs from those of earlier processes on this node. */
     private final int processId = ThreadLocalRandom.current().nextInt();
 
-    private final AtomicInteger last = new AtomicInteger();
+    private final AtomicInteger lastQueueNumber = new AtomicInteger();
     private volatile boolean fenced;
 
     /** The current queue for each component domain, per event loop. */
@@ -103,20 +103,20 @@ final class ComponentResendQueue {
         }
     };
 
-    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
+    /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     ComponentResendQueue(
             Directory directory,
             BusLink link,
             ComponentReconnectBuffer reconnectBuffer,
             SessionMemory memory,
             Rerouter rerouter,
-            Consumer<Envelope> unknown) {
+            Consumer<Envelope> onUnknownOutcome) {
         this.memory = memory;
         this.reconnectBuffer = reconnectBuffer;
         this.directory = directory;
         this.link = link;
         this.rerouter = rerouter;
-        this.unknown = unknown;
+        this.onUnknownOutcome = onUnknownOutcome;
     }
 
     /** Returns whether this process created the queue, and is therefore responsible for its stanzas. */
@@ -158,7 +158,10 @@ final class ComponentResendQueue {
         ConnectionQueue queue = currentQueues.get().get(to.domain());
         if (queue == null || !queue.to.connection().equals(to.connection())) {
             queue = new ConnectionQueue(
-                    (long) processId << Integer.SIZE | last.incrementAndGet(), link.loop(), to, memory.routing());
+                    (long) processId << Integer.SIZE | lastQueueNumber.incrementAndGet(),
+                    link.loop(),
+                    to,
+                    memory.routing());
             currentQueues.get().put(to.domain(), queue);
             queues.put(queue.id, queue);
         }
@@ -237,7 +240,7 @@ final class ComponentResendQueue {
         return directory.attachments(queue.to.domain()).contains(queue.to);
     }
 
-    private void end(ConnectionQueue queue, Consumer<Envelope> rest) {
+    private void end(ConnectionQueue queue, Consumer<Envelope> unconfirmedHandler) {
         if (queues.remove(queue.id, queue)) {
             queue.isSettled();
             List<Envelope> left = List.copyOf(queue.unconfirmed);
@@ -246,7 +249,7 @@ final class ComponentResendQueue {
             queue.written = queue.settled;
             currentQueues.get().remove(queue.to.domain(), queue);
             List<Envelope> newer = reconnectBuffer.drain(queue.to.domain());
-            left.forEach(rest);
+            left.forEach(unconfirmedHandler);
             newer.forEach(each -> rerouter.route(queue.to.domain(), each, null));
         }
     }
@@ -255,12 +258,12 @@ final class ComponentResendQueue {
     void tick() {
         for (ConnectionQueue queue : queues.values()) {
             queue.loop.execute(() -> releaseConfirmed(queue));
-            boolean isThere = isAttached(queue);
-            queue.seconds = isThere && !queue.awaited ? 0 : queue.seconds + 1;
-            if (queue.seconds > RECEIPT_TIMEOUT_SECONDS) {
-                queue.seconds = 0;
+            boolean isConnected = isAttached(queue);
+            queue.secondsWithoutReceipt = isConnected && !queue.awaited ? 0 : queue.secondsWithoutReceipt + 1;
+            if (queue.secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
+                queue.secondsWithoutReceipt = 0;
                 // A connection that still exists may yet write its stanzas, so only the newer stanzas are unblocked.
-                queue.loop.execute(isThere ? () -> unblock(queue) : () -> end(queue, unknown));
+                queue.loop.execute(isConnected ? () -> unblock(queue) : () -> end(queue, onUnknownOutcome));
             }
         }
     }
@@ -275,7 +278,7 @@ final class ComponentResendQueue {
     /** When this node recovers from fencing, the outcome of all unconfirmed stanzas is unknown. Thread-safe. */
     void serving(boolean now) {
         if (now && fenced) {
-            queues.values().forEach(queue -> queue.loop.execute(() -> end(queue, unknown)));
+            queues.values().forEach(queue -> queue.loop.execute(() -> end(queue, onUnknownOutcome)));
         }
         fenced = !now;
     }

@@ -40,19 +40,19 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     private final ComponentReceipts receipts;
     private final ComponentReconnectBuffer reconnectBuffer;
     private final ComponentResendQueue resendQueue;
-    private final ComponentConnectionSelector rules;
+    private final ComponentConnectionSelector selector;
     private final List<Subscription> subscriptions;
     /** Whether all nodes send delivery receipts for components. */
     private volatile boolean receiptsEnabled;
 
-    /** @param unknown handles a stanza whose delivery outcome cannot be determined */
+    /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     public ComponentRouter(
             RouterParts parts,
             BusLink link,
             StanzaDispatcher delivery,
             StanzaBouncer bounces,
             RouteMeters meters,
-            Consumer<Envelope> unknown) {
+            Consumer<Envelope> onUnknownOutcome) {
         this.cluster = parts.cluster();
         this.link = link;
         Directory directory = cluster.directory();
@@ -64,8 +64,9 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
                 envelope -> route(envelope, null),
                 parts.memory(),
                 meters);
-        resendQueue = new ComponentResendQueue(directory, link, reconnectBuffer, parts.memory(), this::route, unknown);
-        rules = new ComponentConnectionSelector(
+        resendQueue = new ComponentResendQueue(
+                directory, link, reconnectBuffer, parts.memory(), this::route, onUnknownOutcome);
+        selector = new ComponentConnectionSelector(
                 directory, delivery, bounces, reconnectBuffer, parts.endpoints(), resendQueue, () -> receiptsEnabled);
         checkFeatureLevel();
         subscriptions = List.of(
@@ -87,18 +88,18 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     public void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
         if (envelope.source() instanceof Endpoint source) {
             if (source.loop().inEventLoop()) {
-                rules.route(domain, envelope, excludedConnection);
+                selector.route(domain, envelope, excludedConnection);
             } else {
-                source.runLater(() -> rules.route(domain, envelope, excludedConnection));
+                source.runLater(() -> selector.route(domain, envelope, excludedConnection));
             }
             return;
         }
         EventExecutor loop = link.loop();
         if (loop.inEventLoop()) {
-            rules.route(domain, envelope, excludedConnection);
+            selector.route(domain, envelope, excludedConnection);
         } else {
             try {
-                loop.execute(() -> rules.route(domain, envelope, excludedConnection));
+                loop.execute(() -> selector.route(domain, envelope, excludedConnection));
             } catch (RejectedExecutionException stopped) {
                 return; // The event loop has shut down, so there is no sender left to notify.
             }

@@ -33,17 +33,17 @@ public final class FailoverBuffer implements Directory.Listener {
         void ended(String session, RecipientMode recipient, Envelope envelope);
     }
 
-    private record Held(RecipientMode recipient, Envelope envelope) {}
+    private record BufferedStanza(RecipientMode recipient, Envelope envelope) {}
 
     /** The stanzas for one session. */
-    private static final class HeldQueue {
-        final Queue<Held> all = new ArrayDeque<>();
+    private static final class SessionQueue {
+        final Queue<BufferedStanza> all = new ArrayDeque<>();
         long bytes;
     }
 
     /** The buffers of one event loop, which only that loop modifies. */
-    private static final class Lane {
-        final Map<String, HeldQueue> bySession = new ConcurrentHashMap<>();
+    private static final class LoopBuffer {
+        final Map<String, SessionQueue> bySession = new ConcurrentHashMap<>();
         long bytes;
     }
 
@@ -52,7 +52,7 @@ public final class FailoverBuffer implements Directory.Listener {
     private final SessionMemory memory;
     private final Predicate<String> isIncoming;
     private final Listener listener;
-    private final Map<EventExecutor, Lane> lanes = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, LoopBuffer> buffersByLoop = new ConcurrentHashMap<>();
 
     /** @param isIncoming whether a session is migrating to this node */
     public FailoverBuffer(
@@ -74,41 +74,41 @@ public final class FailoverBuffer implements Directory.Listener {
         if (bus.hasPendingReturns()) {
             bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
         }
-        boolean waits = to.waiting() || (missing && isIncoming.test(to.session()));
-        if (!waits && lanes.isEmpty()) {
+        boolean mustWait = to.waiting() || (missing && isIncoming.test(to.session()));
+        if (!mustWait && buffersByLoop.isEmpty()) {
             return false;
         }
         EventExecutor loop = bus.loop();
         if (!loop.inEventLoop()) {
-            if (waits) {
+            if (mustWait) {
                 loop.execute(() -> redeliver(to, recipient, envelope));
             }
-            return waits;
+            return mustWait;
         }
-        Lane held = lanes.get(loop);
-        if (!waits) {
-            if (held != null) {
+        LoopBuffer buffered = buffersByLoop.get(loop);
+        if (!mustWait) {
+            if (buffered != null) {
                 release(loop, to);
             }
             return false;
         }
-        if (held == null || !held.bySession.containsKey(to.session())) {
+        if (buffered == null || !buffered.bySession.containsKey(to.session())) {
             bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
         }
-        Lane lane = lanes.getOrDefault(loop, new Lane());
-        HeldQueue queue = lane.bySession.getOrDefault(to.session(), new HeldQueue());
+        LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
+        SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());
         int size = envelope.stanza().footprint();
-        long maxLaneBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
-        if (lane.bytes + size > maxLaneBytes
+        long maxLoopBytes = envelope.priority().shareOf(MAX_LOOP_BYTES);
+        if (loopBuffer.bytes + size > maxLoopBytes
                 || !memory.tryAcquireRouting(size, envelope.priority(), queue.bytes, MAX_SESSION_BYTES)) {
             return false;
         }
-        lane.bytes += size;
+        loopBuffer.bytes += size;
         queue.bytes += size;
-        queue.all.add(new Held(recipient, envelope));
-        lane.bySession.put(to.session(), queue);
-        lanes.put(loop, lane);
-        if (!stillWaits(to)) {
+        queue.all.add(new BufferedStanza(recipient, envelope));
+        loopBuffer.bySession.put(to.session(), queue);
+        buffersByLoop.put(loop, loopBuffer);
+        if (!isStillWaiting(to)) {
             loop.execute(() -> release(loop, to));
         }
         return true;
@@ -118,7 +118,7 @@ public final class FailoverBuffer implements Directory.Listener {
      * Rereads the directory, because the session may have moved before the queue existed, in which case no event would
      * release it.
      */
-    private boolean stillWaits(Binding read) {
+    private boolean isStillWaiting(Binding read) {
         Binding now = directory.binding(read.account(), read.resource());
         return now != null
                 && now.session().equals(read.session())
@@ -127,17 +127,17 @@ public final class FailoverBuffer implements Directory.Listener {
 
     /** Releases the stanzas for a session. Must be called on {@code loop}. */
     private void release(EventExecutor loop, Binding of) {
-        Lane lane = lanes.get(loop);
-        HeldQueue held = lane == null ? null : lane.bySession.remove(of.session());
-        if (lane == null || held == null) {
+        LoopBuffer loopBuffer = buffersByLoop.get(loop);
+        SessionQueue buffered = loopBuffer == null ? null : loopBuffer.bySession.remove(of.session());
+        if (loopBuffer == null || buffered == null) {
             return;
         }
-        if (lane.bySession.isEmpty()) {
-            lanes.remove(loop); // An empty map keeps the fast path for ordinary deliveries.
+        if (loopBuffer.bySession.isEmpty()) {
+            buffersByLoop.remove(loop); // An empty map keeps the fast path for ordinary deliveries.
         }
-        lane.bytes -= held.bytes;
-        memory.routing().release(held.bytes);
-        for (Held each : held.all) {
+        loopBuffer.bytes -= buffered.bytes;
+        memory.routing().release(buffered.bytes);
+        for (BufferedStanza each : buffered.all) {
             redeliver(of, each.recipient, each.envelope);
         }
     }
@@ -152,15 +152,15 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     private void releaseAll(Binding of) {
-        lanes.forEach((loop, lane) -> {
-            if (lane.bySession.containsKey(of.session())) {
+        buffersByLoop.forEach((loop, loopBuffer) -> {
+            if (loopBuffer.bySession.containsKey(of.session())) {
                 loop.execute(() -> release(loop, of));
             }
         });
     }
 
     /** Releases the stanzas for a migrating session that is now registered here. Thread-safe. */
-    void arrived(Binding here) {
+    void onSessionArrived(Binding here) {
         releaseAll(here);
     }
 

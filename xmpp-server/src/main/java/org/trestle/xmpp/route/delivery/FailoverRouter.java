@@ -41,7 +41,7 @@ public final class FailoverRouter implements FailoverRouting {
 
     @Override
     public void sessionArrived(Binding here) {
-        failoverBuffer.arrived(here);
+        failoverBuffer.onSessionArrived(here);
     }
 
     @Override

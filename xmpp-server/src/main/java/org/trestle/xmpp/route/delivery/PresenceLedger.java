@@ -58,7 +58,7 @@ final class PresenceLedger {
             return true;
         }
         Priority priority =
-                !hasFew(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
+                !hasFewEntries(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
         if (existing.size() >= (priority == Priority.ANONYMOUS ? maxPerAudience / 2 : maxPerAudience)) {
             return false;
         }
@@ -69,7 +69,7 @@ final class PresenceLedger {
         return admitted;
     }
 
-    boolean hasFew(PresenceOrigin from) {
+    boolean hasFewEntries(PresenceOrigin from) {
         return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
     }
 
@@ -93,9 +93,9 @@ final class PresenceLedger {
     boolean remove(PresenceOrigin from, Watcher receiver) {
         removeReceived(from, receiver);
         Set<Watcher> receivers = watchersBySender.get(from);
-        boolean was = receivers != null && receivers.contains(receiver);
+        boolean existed = receivers != null && receivers.contains(receiver);
         watchersBySender.computeIfPresent(from, (sender, all) -> without(all, receiver));
-        return was;
+        return existed;
     }
 
     /** Removes and returns all recipients of this sender's presence. */
@@ -144,7 +144,7 @@ final class PresenceLedger {
     }
 
     /** Returns whether the audience has the presence of any session of this address. */
-    boolean knows(String audience, Jid from) {
+    boolean hasPresenceOf(String audience, Jid from) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         return entries != null
                 && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));

@@ -48,7 +48,7 @@ public final class PresenceTracker implements Directory.Listener {
     private final RouteMeters meters;
     private final PresenceLedger ledger;
     private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
-    private BiConsumer<Endpoint, Presence> announcer = (endpoint, presence) -> {};
+    private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
 
     public PresenceTracker(RouterParts parts, BusLink link, RouteMeters meters) {
         this.self = parts.cluster()::self;
@@ -63,8 +63,8 @@ public final class PresenceTracker implements Directory.Listener {
                 new Budget(Resource.PRESENCE_TRACKING, parts.limits().memory().presence(), parts.registry()));
     }
 
-    public void announceWith(BiConsumer<Endpoint, Presence> announcer) {
-        this.announcer = announcer;
+    public void setUnavailableSender(BiConsumer<Endpoint, Presence> unavailableSender) {
+        this.unavailableSender = unavailableSender;
     }
 
     /** Returns whether an available presence must be refused because its anonymous sender has used up its share of the ledger. */
@@ -78,7 +78,7 @@ public final class PresenceTracker implements Directory.Listener {
             return false;
         }
         PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
-        return !ledger.hasFew(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
+        return !ledger.hasFewEntries(sender) && !ledger.admits(sender, watcher(endpoint, to), Priority.ANONYMOUS);
     }
 
     /** Returns whether the endpoint has received available presence from the sender of this presence. */
@@ -94,13 +94,13 @@ public final class PresenceTracker implements Directory.Listener {
         Jid to = presence.to();
         if (from != null && to != null && !from.equals(endpoint.address())) {
             PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
-            if (!remember(sender, watcher(endpoint, to), envelope.priority())) {
+            if (!track(sender, watcher(endpoint, to), envelope.priority())) {
                 return;
             }
             if (endpoint instanceof ClientSession session) {
                 session.management().replication().presenceReceived(true, from, sender.session());
             }
-            share(endpoint, true, sender, to);
+            shareWithOtherConnections(endpoint, true, sender, to);
         }
     }
 
@@ -119,7 +119,7 @@ public final class PresenceTracker implements Directory.Listener {
             session.management().replication().presenceReceived(false, from, sender.session());
         }
         if (ledger.remove(sender, watcher(endpoint, to))) {
-            share(endpoint, false, sender, to);
+            shareWithOtherConnections(endpoint, false, sender, to);
             return true;
         }
         return exists(sender) || ledger.isFull(endpoint.audience());
@@ -131,7 +131,7 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /** Returns false when the ledger has no room. */
-    private boolean remember(PresenceOrigin from, PresenceLedger.Watcher watcher, Priority sender) {
+    private boolean track(PresenceOrigin from, PresenceLedger.Watcher watcher, Priority sender) {
         if (!ledger.add(from, watcher, sender)) {
             meters.untracked();
             return false;
@@ -155,7 +155,7 @@ public final class PresenceTracker implements Directory.Listener {
     /** Restores the tracking for a migrated session, and notifies it of the senders that have ended in the meantime. */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known) {
         for (PresenceSender each : known) {
-            remember(
+            track(
                     new PresenceOrigin(Jid.of(each.jid()), each.session()),
                     new PresenceLedger.Watcher(session.audience(), session.address()),
                     Priority.ACCOUNT);
@@ -174,7 +174,7 @@ public final class PresenceTracker implements Directory.Listener {
         tables.barrier().thenRun(() -> {
             for (PresenceOrigin from : now) {
                 if (unverified.remove(from) && !exists(from)) {
-                    ended(from);
+                    onSenderEnded(from);
                 }
             }
         });
@@ -191,7 +191,7 @@ public final class PresenceTracker implements Directory.Listener {
         return now != null && (from.session().isEmpty() || now.session().equals(from.session()));
     }
 
-    private void share(Endpoint endpoint, boolean available, PresenceOrigin from, Jid to) {
+    private void shareWithOtherConnections(Endpoint endpoint, boolean available, PresenceOrigin from, Jid to) {
         if (isComponent(endpoint.audience())) {
             for (Attachment attachment : directory.attachments(to.domain())) {
                 if (!attachment.node().equals(self.get())) {
@@ -211,7 +211,7 @@ public final class PresenceTracker implements Directory.Listener {
         if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
         } else {
-            remember(seen.from(), watcher, Priority.ACCOUNT);
+            track(seen.from(), watcher, Priority.ACCOUNT);
         }
     }
 
@@ -233,7 +233,7 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /** Called on the event loop of a local endpoint that has closed. */
-    public void removed(Endpoint endpoint) {
+    public void onEndpointRemoved(Endpoint endpoint) {
         if (!isComponent(endpoint.audience())) {
             ledger.removeAudience(endpoint.audience());
         }
@@ -243,8 +243,8 @@ public final class PresenceTracker implements Directory.Listener {
     public void unbound(Binding binding, Directory.Cause cause) {
         Jid from = Jid.parse(binding.account() + '/' + binding.resource());
         if (from != null) {
-            ended(new PresenceOrigin(from, binding.session()));
-            ended(new PresenceOrigin(from, ""));
+            onSenderEnded(new PresenceOrigin(from, binding.session()));
+            onSenderEnded(new PresenceOrigin(from, ""));
         }
     }
 
@@ -273,18 +273,18 @@ public final class PresenceTracker implements Directory.Listener {
         if (directory.active(attachment.domain()) == null) {
             for (PresenceOrigin from : new ArrayList<>(ledger.senders())) {
                 if (from.jid().domain().equals(attachment.domain())) {
-                    ended(from);
+                    onSenderEnded(from);
                 }
             }
         }
     }
 
-    private void ended(PresenceOrigin from) {
+    private void onSenderEnded(PresenceOrigin from) {
         for (PresenceLedger.Watcher watcher : ledger.removeSender(from)) {
             Endpoint endpoint = endpoint(watcher.audience());
             if (endpoint != null && !hasPresenceOfSuccessor(from.jid(), watcher)) {
                 meters.announced();
-                announcer.accept(endpoint, Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to()));
+                unavailableSender.accept(endpoint, Presence.of(Presence.Type.UNAVAILABLE, from.jid(), watcher.to()));
             }
         }
     }
@@ -308,7 +308,7 @@ public final class PresenceTracker implements Directory.Listener {
         return active != null && active.node().equals(self.get()) ? endpoints.get(active.connection()) : null;
     }
 
-    public boolean isRemembered(String audience, Jid from) {
-        return ledger.knows(audience, from);
+    public boolean hasPresenceOf(String audience, Jid from) {
+        return ledger.hasPresenceOf(audience, from);
     }
 }

@@ -52,9 +52,9 @@ public final class RemoteBackpressure {
             return;
         }
         if (on) {
-            endpoint.release(holder);
+            endpoint.resumeReading(holder);
         } else {
-            endpoint.hold(holder);
+            endpoint.pauseReading(holder);
         }
     }
 }

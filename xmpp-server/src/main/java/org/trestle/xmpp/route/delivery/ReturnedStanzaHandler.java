@@ -37,7 +37,7 @@ public final class ReturnedStanzaHandler {
     private final RouteMeters meters;
     private final StanzaDispatcher.Rerouter router;
     private final LongPredicate isOwn;
-    private final FastThreadLocal<@Nullable Message> last = new FastThreadLocal<>();
+    private final FastThreadLocal<@Nullable Message> previousCopy = new FastThreadLocal<>();
 
     /** @param isOwn whether the component resend queue of this process is responsible for the stanzas with this queue ID */
     public ReturnedStanzaHandler(
@@ -117,27 +117,27 @@ public final class ReturnedStanzaHandler {
         if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
             return; // A duplicate could not be detected, and the stanza has most probably arrived.
         }
-        Envelope again = new Envelope(stanza, null, 1, routed.session(), routed.number());
-        if (!delivery.to(session, routed.recipient(), again)) {
-            delivery.endpointEnded(session.session(), routed.recipient(), again);
+        Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
+        if (!delivery.to(session, routed.recipient(), rerouted)) {
+            delivery.endpointEnded(session.session(), routed.recipient(), rerouted);
         }
     }
 
     private void message(Message message, Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         boolean copy = routed.recipient() == RecipientMode.EACH;
-        Envelope again = new Envelope(
+        Envelope rerouted = new Envelope(
                 undelivered.withDelayStamp(message, returnedFrame.at()), null, 1, routed.session(), routed.number());
         Binding currentSession = currentSession(to, routed.endpoint());
         if (currentSession != null && routed.recipient() != RecipientMode.ADDRESS) {
-            if (!delivery.to(currentSession, routed.recipient(), again)) {
-                router.reroute(again, currentSession.session());
+            if (!delivery.to(currentSession, routed.recipient(), rerouted)) {
+                router.reroute(rerouted, currentSession.session());
             }
         } else if (currentSession == null
                 && (isRepeatedCopy(message, copy)
                         || isDeliveredToOtherResource(message, copy, returnedFrame.position()))) {
             meters.dropped(StanzaDropReason.ELSEWHERE);
         } else {
-            router.reroute(again, "");
+            router.reroute(rerouted, "");
         }
     }
 
@@ -166,8 +166,8 @@ public final class ReturnedStanzaHandler {
      * rerouted.
      */
     private boolean isRepeatedCopy(Message message, boolean copy) {
-        Message before = last.getIfExists();
-        last.set(copy ? message : null);
+        Message before = previousCopy.getIfExists();
+        previousCopy.set(copy ? message : null);
         return copy && message.equals(before);
     }
 

@@ -18,11 +18,11 @@ public final class StanzaBouncer {
     static final StanzaError NODE_LOST = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE,
             "the recipient's node failed; this stanza may or may not have been delivered");
-    public static final StanzaError COMPONENT_AWAY =
+    public static final StanzaError COMPONENT_DISCONNECTED =
             StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "this component is not connected to any node");
-    public static final StanzaError SLOW =
+    public static final StanzaError QUEUE_FULL =
             StanzaError.of(Condition.RESOURCE_CONSTRAINT, "too much is queued for the recipient; try again later");
-    static final StanzaError LOST_ON_THE_WAY = StanzaError.of(
+    static final StanzaError RECIPIENT_MOVED = StanzaError.of(
             Condition.RECIPIENT_UNAVAILABLE, "the recipient moved while this stanza was in flight; try again");
 
     static final StanzaError OVERTAKEN = StanzaError.of(

@@ -63,7 +63,7 @@ public final class StanzaDispatcher {
         this.reroute = reroute;
     }
 
-    public boolean isHere(NodeId node) {
+    public boolean isLocal(NodeId node) {
         return node.equals(self.get());
     }
 
@@ -72,15 +72,15 @@ public final class StanzaDispatcher {
      * stanza was not handled.
      */
     public boolean to(Binding session, RecipientMode recipient, Envelope envelope) {
-        boolean isHere = isHere(session.node());
-        Endpoint here = isHere ? endpoints.get(session.session()) : null;
-        if (failoverBuffer.buffer(session, recipient, envelope, isHere && here == null)) {
+        boolean isLocal = isLocal(session.node());
+        Endpoint here = isLocal ? endpoints.get(session.session()) : null;
+        if (failoverBuffer.buffer(session, recipient, envelope, isLocal && here == null)) {
             return true;
         }
-        if (isHere && here == null) {
+        if (isLocal && here == null) {
             here = endpoints.get(session.session()); // The session may have been registered since the first lookup.
         }
-        return isHere
+        return isLocal
                 ? here != null && deliverLocally(here, recipient, envelope)
                 : to(session.node(), session.session(), recipient, envelope);
     }
@@ -90,7 +90,7 @@ public final class StanzaDispatcher {
      * or unreachable.
      */
     public boolean to(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
-        if (isHere(node)) {
+        if (isLocal(node)) {
             Endpoint here = endpoints.get(endpoint);
             return here != null && deliverLocally(here, recipient, envelope);
         }
@@ -99,7 +99,7 @@ public final class StanzaDispatcher {
     }
 
     /** Delivers a stanza that another node has addressed to a specific endpoint. */
-    public void arrived(@Nullable String endpoint, RecipientMode recipient, Envelope envelope) {
+    public void deliverFromNode(@Nullable String endpoint, RecipientMode recipient, Envelope envelope) {
         Endpoint here = endpoint == null ? null : endpoints.get(endpoint);
         if (here == null || !deliverLocally(here, recipient, envelope)) {
             handleMiss(endpoint == null ? "" : endpoint, here, recipient, envelope);
@@ -126,13 +126,13 @@ public final class StanzaDispatcher {
         Endpoint paused = envelope.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
         Object holder = paused == null ? envelope : new Object();
         if (paused != null) {
-            paused.hold(holder);
+            paused.pauseReading(holder);
         }
         try {
             endpoint.loop().execute(() -> {
                 endpoint.unreserve(stanza);
                 if (paused != null) {
-                    paused.release(holder);
+                    paused.resumeReading(holder);
                 }
                 deliver(endpoint, recipient, envelope);
             });
@@ -192,7 +192,7 @@ public final class StanzaDispatcher {
             return;
         }
         Endpoint.Delivery delivery = presence != null && presence.type() == Presence.Type.PROBE
-                ? endpoint.probed(presence, envelope.source())
+                ? endpoint.handleProbe(presence, envelope.source())
                 : endpoint.deliver(
                         stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
@@ -220,20 +220,20 @@ public final class StanzaDispatcher {
     /** Answers the sender if the stanza allows an answer. The recipient's stream continues. */
     private void refuse(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
-        bounces.bounce(envelope.stanza(), StanzaBouncer.SLOW);
+        bounces.bounce(envelope.stanza(), StanzaBouncer.QUEUE_FULL);
     }
 
     /** Ends the recipient's stream, because a stanza that is not {@linkplain QueueAdmission#isRefusable refusable} has no room. */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
         meters.dropped(StanzaDropReason.TO_SLOW);
-        endpoint.overrun();
+        endpoint.closeForOverrun();
     }
 
     private static void skipped(Endpoint endpoint, Envelope envelope) {
         StanzaSource source = envelope.source();
         if (source != null && RemoteSource.isTrackedBySender(envelope)) {
-            endpoint.onLoop(() -> endpoint.skipped(source));
+            endpoint.onLoop(() -> endpoint.recordSkipped(source));
         }
     }
 
@@ -262,7 +262,7 @@ public final class StanzaDispatcher {
             for (Binding binding : directory.bindings(to.bare().toString())) {
                 if (binding.session().equals(endpoint)) {
                     boolean isTried = tried != null && endpoints.get(endpoint) == tried;
-                    return binding.waiting() || !isHere(binding.node()) || !isTried ? binding : null;
+                    return binding.waiting() || !isLocal(binding.node()) || !isTried ? binding : null;
                 }
             }
         }
@@ -274,7 +274,7 @@ public final class StanzaDispatcher {
         if (recipient == RecipientMode.EACH) {
             meters.dropped(StanzaDropReason.COPY);
         } else if (envelope.hops() > Envelope.MAX_HOPS) {
-            bounces.bounce(envelope.stanza(), StanzaBouncer.LOST_ON_THE_WAY);
+            bounces.bounce(envelope.stanza(), StanzaBouncer.RECIPIENT_MOVED);
         } else {
             reroute.reroute(envelope.nextHop(), endpoint);
         }

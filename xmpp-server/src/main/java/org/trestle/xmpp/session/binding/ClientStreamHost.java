@@ -125,13 +125,13 @@ public final class ClientStreamHost implements StreamHost {
     public CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
         Priority priority = sessions.priorityOf(account);
         if (priority != Priority.RESERVED) {
-            return admission.inTurn(stream.loop(), () -> claim(stream, account, resource, priority));
+            return admission.startOrEnqueue(stream.loop(), () -> claim(stream, account, resource, priority));
         }
         if (stream.peer().getAddress() != null && accepting()) {
             reservations.watch(ReservedAddresses.record(
                     cluster.tables(), account, stream.peer().getAddress()));
         }
-        return admission.immediately(() -> claim(stream, account, resource, priority));
+        return admission.startNow(() -> claim(stream, account, resource, priority));
     }
 
     private CompletionStage<BindResult> claim(

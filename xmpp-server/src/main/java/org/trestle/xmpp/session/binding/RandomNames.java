@@ -18,7 +18,7 @@ final class RandomNames {
      * Appends a random suffix to a resource that is in use. If the result would be too long, the suffix replaces the
      * resource.
      */
-    FullJid renamed(FullJid jid) {
+    FullJid withRandomSuffix(FullJid jid) {
         String suffix = of(4);
         try {
             return jid.bareJid().withResource(jid.resource() + "-" + suffix);

@@ -60,7 +60,8 @@ final class ResourceBinder {
     }
 
     /** A bind request in progress, and the result that its client is waiting for. */
-    private record Claim(XmppStream stream, ConflictPolicy policy, int attempt, CompletableFuture<BindResult> result) {}
+    private record BindRequest(
+            XmppStream stream, ConflictPolicy policy, int attempt, CompletableFuture<BindResult> result) {}
 
     CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
         CompletableFuture<BindResult> result = new CompletableFuture<>();
@@ -71,11 +72,11 @@ final class ResourceBinder {
             result.complete(refused(StanzaError.of(Condition.BAD_REQUEST, "the resource is not valid")));
             return result;
         }
-        Binding former = cluster.directory().binding(account.toString(), jid.resource());
-        if (former != null && isInfrastructure.test(account)) {
-            Claim claim = new Claim(stream, ConflictPolicy.REPLACE, 1, result);
+        Binding previous = cluster.directory().binding(account.toString(), jid.resource());
+        if (previous != null && isInfrastructure.test(account)) {
+            BindRequest claim = new BindRequest(stream, ConflictPolicy.REPLACE, 1, result);
             livenessProbe
-                    .isAlive(former)
+                    .isAlive(previous)
                     .thenAccept(alive -> stream.loop().execute(() -> {
                         if (alive) {
                             result.complete(refused(RESOURCE_IN_USE));
@@ -85,7 +86,7 @@ final class ResourceBinder {
                     }));
             return result;
         }
-        Claim claim = new Claim(stream, settings.conflictPolicy(), 1, result);
+        BindRequest claim = new BindRequest(stream, settings.conflictPolicy(), 1, result);
         if (isInUse(jid)) {
             resolveConflict(claim, jid);
         } else {
@@ -95,7 +96,7 @@ final class ResourceBinder {
     }
 
     BindResult refused(StanzaError error) {
-        sessions.context().meters().refused();
+        sessions.context().meters().bindRefused();
         return new BindResult.Refused(error);
     }
 
@@ -117,7 +118,7 @@ final class ResourceBinder {
                 : null;
     }
 
-    private void resolveConflict(Claim claim, FullJid jid) {
+    private void resolveConflict(BindRequest claim, FullJid jid) {
         switch (claim.policy) {
             case REPLACE -> claim(claim, jid);
             case REFUSE -> claim.result.complete(refused(RESOURCE_IN_USE));
@@ -125,24 +126,26 @@ final class ResourceBinder {
                 if (claim.attempt > MAX_RENAME_ATTEMPTS) {
                     claim.result.complete(refused(RESOURCE_IN_USE));
                 } else {
-                    claim(new Claim(claim.stream, claim.policy, claim.attempt + 1, claim.result), names.renamed(jid));
+                    claim(
+                            new BindRequest(claim.stream, claim.policy, claim.attempt + 1, claim.result),
+                            names.withRandomSuffix(jid));
                 }
             }
         }
     }
 
-    private void claim(Claim claim, FullJid jid) {
+    private void claim(BindRequest claim, FullJid jid) {
         Directory directory = cluster.directory();
         String account = jid.bareJid().toString();
-        Binding former = directory.binding(account, jid.resource());
+        Binding previous = directory.binding(account, jid.resource());
         int maxSessions = settings.maxSessions();
-        if (former == null && directory.bindings(account).size() >= maxSessions) {
+        if (previous == null && directory.bindings(account).size() >= maxSessions) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
                     "this account has " + maxSessions + " sessions, no more are allowed")));
             return;
         }
-        if (former == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {
+        if (previous == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
                     "the cluster has no memory left for more sessions; try again later")));
@@ -150,7 +153,7 @@ final class ResourceBinder {
         }
         ClientSession session =
                 sessions.create(cluster.self() + "." + names.of(8), jid, claim.stream, SessionLifecycle.Phase.BINDING);
-        if (former != null && !former.node().equals(cluster.self())) {
+        if (previous != null && !previous.node().equals(cluster.self())) {
             session.guardOrderAfterRebind();
         }
         sessions.register(session);
@@ -159,7 +162,7 @@ final class ResourceBinder {
                         .bind(account, jid.resource(), session.id(), Availability.connected())
                         .thenApply(Optional::of)
                 : directory.bindFree(
-                        account, jid.resource(), session.id(), Availability.connected(), detachedSessionId(former));
+                        account, jid.resource(), session.id(), Availability.connected(), detachedSessionId(previous));
         bound.whenComplete((binding, failed) -> session.onLoop(() -> {
             if (failed != null || session.isClosed()) {
                 failed(claim, session, failed);
@@ -176,7 +179,7 @@ final class ResourceBinder {
     }
 
     /** Refuses the binding. The entry may or may not have been committed, so a removal is submitted after it. */
-    private void failed(Claim claim, ClientSession session, @Nullable Throwable failed) {
+    private void failed(BindRequest claim, ClientSession session, @Nullable Throwable failed) {
         claim.result.complete(refused(CommitErrors.error(failed, "the cluster did not answer; try again")));
         session.closed();
         sessions.unbind(session.address(), session.id());

@@ -50,12 +50,12 @@ final class SessionLivenessProbe {
         }
         CompletableFuture<Boolean> alive = new CompletableFuture<>();
         session.onLoop(() -> {
-            long asked = context.nanos();
+            long pingedAtNanos = context.nanos();
             session.ping();
             context.timers()
                     .after(
                             RESPONSE_TIMEOUT,
-                            () -> session.onLoop(() -> alive.complete(session.hasReceivedSince(asked))));
+                            () -> session.onLoop(() -> alive.complete(session.hasReceivedSince(pingedAtNanos))));
         });
         return alive;
     }

@@ -64,7 +64,7 @@ public final class RoomBacklog {
                     || sender.priority() == Priority.RESERVED) {
                 return;
             }
-            sender.overrun();
+            sender.closeForOverrun();
         }
         budget.recordRefusal();
         throw new RoomException(
@@ -78,13 +78,13 @@ public final class RoomBacklog {
         budget.acquire(weight);
         boolean held = senders.merge(sender.id(), weight, Long::sum) > BACKPRESSURE_SENDER_BYTES;
         if (held) {
-            sender.hold(done);
+            sender.pauseReading(done);
         }
         done.whenComplete((result, failure) -> {
             senders.computeIfPresent(sender.id(), (id, bytes) -> bytes == weight ? null : bytes - weight);
             budget.release(weight);
             if (held) {
-                sender.release(done);
+                sender.resumeReading(done);
             }
         });
     }

@@ -273,12 +273,12 @@ public final class RoomCommitter {
         }
         boolean overLimit = inFlight.incrementAndGet() > MAX_IN_FLIGHT_MESSAGES;
         if (overLimit) {
-            sender.hold(written);
+            sender.pauseReading(written);
         }
         written.whenComplete((outcome, failed) -> {
             inFlight.decrementAndGet();
             if (overLimit) {
-                sender.release(written);
+                sender.resumeReading(written);
             }
             if (failed != null) {
                 RoomException error = failed instanceof RoomException refused
