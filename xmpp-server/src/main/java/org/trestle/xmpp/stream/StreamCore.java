@@ -13,8 +13,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stanza.StanzaParseResult;
-import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -47,11 +45,10 @@ public final class StreamCore implements XmppStream {
     private final StreamCounters counters;
     private final StreamLoop tasks;
     private final Protocol protocol;
-    private final EarlyStanzas early;
+    private final StreamOutput output;
 
     private Phase phase = Phase.NEGOTIATING;
     private @Nullable StreamListener listener;
-    private @Nullable BufferListener buffers;
     private String id = StreamXml.newId();
     private @Nullable Instant validUntil;
     private boolean byToken;
@@ -68,7 +65,7 @@ public final class StreamCore implements XmppStream {
         this.limits = limits;
         this.counters = counters;
         this.tasks = new StreamLoop(transport, this::failed);
-        this.early = new EarlyStanzas(limits.maxWaiting());
+        this.output = new StreamOutput(transport, limits, counters);
         this.protocol = protocol.apply(this);
     }
 
@@ -254,38 +251,16 @@ public final class StreamCore implements XmppStream {
         phase = Phase.OPEN;
         tasks.cancelDeadline();
         answer.run();
-        boolean slowed = !early.isBelowBackpressure();
-        for (Stanza stanza = early.next(); stanza != null; stanza = early.next()) {
+        boolean slowed = !output.early().isBelowBackpressure();
+        for (Stanza stanza = output.early().next();
+                stanza != null;
+                stanza = output.early().next()) {
             write(stanza);
         }
         if (slowed && writable()) {
             sessionListener.writable();
         }
         return true;
-    }
-
-    /** Parses an element that must be a stanza. If it is invalid, handles the error and returns null. */
-    @Nullable
-    public Stanza read(StanzaReader reader, Token.Child child) {
-        StanzaParseResult reading = reader.read(child);
-        if (reading instanceof StanzaParseResult.Valid valid) {
-            counters.count(Event.STANZA_RECEIVED);
-            return valid.stanza();
-        }
-        if (reading instanceof StanzaParseResult.Refused refused) {
-            counters.count(Event.STANZA_REFUSED);
-            StreamListener current = listener;
-            if (current != null) {
-                current.answered(refused.reply());
-            } else {
-                answer(refused.reply());
-            }
-        } else if (reading instanceof StanzaParseResult.BadSender) {
-            close(StreamError.of(Condition.INVALID_FROM, "the attribute 'from' is not a valid JID"));
-        } else {
-            close(StreamError.of(Condition.UNSUPPORTED_STANZA_TYPE, "expected a message, presence or iq stanza"));
-        }
-        return null;
     }
 
     /** Returns the attached listener, or null before the stream is open and after it has ended. */
@@ -336,8 +311,8 @@ public final class StreamCore implements XmppStream {
         if (phase != Phase.NEGOTIATING) {
             return write(stanza);
         }
-        if (!early.add(stanza)) {
-            early.clear();
+        if (!output.early().add(stanza)) {
+            output.early().clear();
             close(StreamError.of(Condition.RESOURCE_CONSTRAINT, "too many stanzas are queued for this stream"));
             return false;
         }
@@ -352,16 +327,7 @@ public final class StreamCore implements XmppStream {
     @Override
     public void watchBuffers(BufferListener watch) {
         if (phase != Phase.CLOSED) {
-            buffers = watch;
-            early.watch(watch);
-            transport.watchBuffers(watch);
-        }
-    }
-
-    /** A stream that has ended normally waits for its peer to read. Under memory pressure it does not. */
-    private void discardUnderMemoryPressure() {
-        if (buffers != null && buffers.mustDiscard()) {
-            transport.discard();
+            output.watchBuffers(watch);
         }
     }
 
@@ -369,8 +335,7 @@ public final class StreamCore implements XmppStream {
         if (hasEnded()) {
             return false;
         }
-        counters.count(Event.STANZA_SENT);
-        transport.send(stanza);
+        output.write(stanza);
         return true;
     }
 
@@ -380,7 +345,9 @@ public final class StreamCore implements XmppStream {
      */
     @Override
     public boolean writable() {
-        return phase == Phase.OPEN ? transport.writable() : phase == Phase.NEGOTIATING && early.isBelowBackpressure();
+        return phase == Phase.OPEN
+                ? transport.writable()
+                : phase == Phase.NEGOTIATING && output.early().isBelowBackpressure();
     }
 
     @Override
@@ -452,24 +419,10 @@ public final class StreamCore implements XmppStream {
             close(error);
             return;
         }
-        sendFinalAcknowledgement();
+        output.sendFinalAcknowledgement(this);
         phase = Phase.PARTING;
         tasks.deadline(limits.closing(), transport::abort);
         transport.end(error);
-    }
-
-    /**
-     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4).
-     */
-    private void sendFinalAcknowledgement() {
-        StreamListener current = listener;
-        StreamManagement management = current == null ? null : current.management();
-        if (phase == Phase.OPEN && management != null && management.isEnabled()) {
-            management.ending();
-            if (!endedByPeer) {
-                sendXml(StreamXml.acknowledgement(management.handled()));
-            }
-        }
     }
 
     @Override
@@ -486,26 +439,28 @@ public final class StreamCore implements XmppStream {
         if (!hasEnded()) {
             phase = Phase.CLOSED;
             tasks.cancelDeadline();
-            early.clear();
+            output.early().clear();
             protocol.streamEnded();
         }
         transport.abort();
-        discardUnderMemoryPressure();
+        output.discardUnderMemoryPressure();
     }
 
     // Closing.
 
     private void end(@Nullable StreamError error) {
-        sendFinalAcknowledgement();
+        if (phase == Phase.OPEN) {
+            output.sendFinalAcknowledgement(this);
+        }
         phase = Phase.CLOSING;
         tasks.deadline(limits.closing(), transport::abort);
         tasks.later(() -> notifyEnded(false));
         if (!headerSent) {
             sendHeader(protocol.serverHeader(), null);
         }
-        early.clear();
+        output.early().clear();
         transport.end(error);
-        discardUnderMemoryPressure();
+        output.discardUnderMemoryPressure();
     }
 
     /**
@@ -526,7 +481,7 @@ public final class StreamCore implements XmppStream {
 
     /** @param broken whether the connection was lost before either side closed the stream */
     private void notifyEnded(boolean broken) {
-        early.clear();
+        output.early().clear();
         protocol.streamEnded();
         StreamListener current = listener;
         listener = null;

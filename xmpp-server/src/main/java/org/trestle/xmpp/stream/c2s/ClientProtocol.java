@@ -11,6 +11,7 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.Protocol;
 import org.trestle.xmpp.stream.ServerHeader;
+import org.trestle.xmpp.stream.StanzaInput;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
@@ -163,7 +164,7 @@ final class ClientProtocol implements Protocol {
             return;
         }
         if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
-            preAuthRequests.read(stream.read(negotiation.reader(), child), negotiation.domain());
+            preAuthRequests.read(StanzaInput.read(stream, negotiation.reader(), child), negotiation.domain());
         } else {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
         }
@@ -185,7 +186,7 @@ final class ClientProtocol implements Protocol {
                 && (negotiate(child) || session.nonza(child.element()))) {
             return;
         }
-        Stanza stanza = stream.read(negotiation.reader(), child);
+        Stanza stanza = StanzaInput.read(stream, negotiation.reader(), child);
         if (stanza == null) {
             return;
         }

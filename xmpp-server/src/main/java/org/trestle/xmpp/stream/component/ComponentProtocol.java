@@ -6,6 +6,7 @@ import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.Protocol;
 import org.trestle.xmpp.stream.ServerHeader;
+import org.trestle.xmpp.stream.StanzaInput;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
@@ -64,7 +65,7 @@ final class ComponentProtocol implements Protocol {
     public void child(Token.Child child) {
         StreamListener connection = stream.listener();
         if (connection != null) {
-            Stanza stanza = stream.read(reader, child);
+            Stanza stanza = StanzaInput.read(stream, reader, child);
             if (stanza != null) {
                 connection.stanza(stanza);
             }

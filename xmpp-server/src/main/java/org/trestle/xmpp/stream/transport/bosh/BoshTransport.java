@@ -1,8 +1,5 @@
 package org.trestle.xmpp.stream.transport.bosh;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.List;
@@ -49,14 +46,13 @@ public final class BoshTransport implements StreamTransport {
     private final BoshParameters parameters;
     private final BoshWindow window;
     private final BoshBuffers buffers;
+    private final BoshOutput output = new BoshOutput();
 
     private volatile EventLoop loop;
     private volatile boolean authenticated;
     private BoshWindow.@Nullable Request current;
     private boolean headerDue = true;
     private @Nullable String domain;
-    private @Nullable ByteBuf pendingOutput;
-    private @Nullable BufferListener bufferWatch;
     private String attributes = "";
 
     /** The attributes that report a response that the client has missed (XEP-0124 9.2). A new report replaces an unsent one. */
@@ -206,7 +202,7 @@ public final class BoshTransport implements StreamTransport {
     /** Whether a polling client sends empty requests more often than permitted (XEP-0124 12). */
     private boolean pollsTooOften(BoshBody body) {
         long now = now();
-        boolean polls = parameters.hold() == 0 && body.isEmpty() && !headerDue && pendingOutput == null && !ending;
+        boolean polls = parameters.hold() == 0 && body.isEmpty() && !headerDue && output.isEmpty() && !ending;
         boolean eager = polls
                 && lastPoll != Long.MIN_VALUE
                 && now - lastPoll < TimeUnit.SECONDS.toNanos(BoshParameters.POLLING_SECONDS);
@@ -221,17 +217,11 @@ public final class BoshTransport implements StreamTransport {
 
     // Output.
 
-    private ByteBuf outputBuffer() {
-        ByteBuf outputBuffer = pendingOutput;
-        if (outputBuffer == null) {
-            outputBuffer = Unpooled.buffer(1024);
-            pendingOutput = outputBuffer;
-        }
+    private void scheduleFlush() {
         if (!flushPlanned) {
             flushPlanned = true;
             onLoop(this::answerHeldRequests);
         }
-        return outputBuffer;
     }
 
     /** Answers the oldest held request if there is output, or if more requests are held than the client asked for. */
@@ -260,7 +250,7 @@ public final class BoshTransport implements StreamTransport {
     }
 
     private boolean isDue() {
-        return pendingOutput != null
+        return !output.isEmpty()
                 || !attributes.isEmpty()
                 || !report.isEmpty()
                 || ending
@@ -275,13 +265,10 @@ public final class BoshTransport implements StreamTransport {
     }
 
     private void sendResponse() {
-
         // The attributes of the first response already include an acknowledgement.
         String ack = parameters.acknowledged() && !attributes.contains(" ack=") ? window.acknowledgement() : "";
-        byte[] body = BoshResponses.body(attributes + report + ack, pendingOutput);
+        byte[] body = BoshResponses.body(attributes + report + ack, output.drain());
         report = "";
-        pendingOutput = null;
-        reportPendingOutput();
         attributes = "";
         answer(body);
     }
@@ -306,7 +293,7 @@ public final class BoshTransport implements StreamTransport {
     }
 
     private void chargeBuffers() {
-        long beforeLogin = pendingOutput == null || stream.listener() != null ? 0 : pendingOutput.capacity();
+        long beforeLogin = stream.listener() != null ? 0 : output.capacityBytes();
         if (beforeLogin > BufferGuard.MAX_UNREAD_BYTES && !ending) {
             abort();
         } else if (!closed) {
@@ -343,16 +330,15 @@ public final class BoshTransport implements StreamTransport {
 
     @Override
     public void sendXml(String xml) {
-        ByteBufUtil.writeUtf8(outputBuffer(), xml);
-        reportPendingOutput();
+        scheduleFlush();
+        output.write(xml);
     }
 
     @Override
     public void send(Stanza stanza) {
-        ByteBuf outputBuffer = outputBuffer();
-        stanza.encodeStandalone(outputBuffer);
-        reportPendingOutput();
-        if (outputBuffer.readableBytes() > limits.maxWaiting()) {
+        scheduleFlush();
+        output.write(stanza);
+        if (output.readableBytes() > limits.maxWaiting()) {
             endpoint.counters().count(Event.SLOW_PEER_DROPPED);
             abort();
         }
@@ -360,17 +346,7 @@ public final class BoshTransport implements StreamTransport {
 
     @Override
     public void watchBuffers(BufferListener watch) {
-        if (bufferWatch != null) {
-            bufferWatch.heapOutput(0);
-        }
-        bufferWatch = watch;
-        reportPendingOutput();
-    }
-
-    private void reportPendingOutput() {
-        if (bufferWatch != null) {
-            bufferWatch.heapOutput(pendingOutput == null || closed ? 0 : pendingOutput.capacity());
-        }
+        output.watch(watch);
     }
 
     @Override
@@ -414,8 +390,7 @@ public final class BoshTransport implements StreamTransport {
             return;
         }
         closed = true;
-        pendingOutput = null;
-        reportPendingOutput();
+        output.close();
         cancel();
         window.end(BoshResponses.terminate("item-not-found"));
         buffers.release();
@@ -450,7 +425,7 @@ public final class BoshTransport implements StreamTransport {
 
     @Override
     public boolean writable() {
-        return pendingOutput == null || pendingOutput.readableBytes() < limits.writeHighWater();
+        return output.isEmpty() || output.readableBytes() < limits.writeHighWater();
     }
 
     @Override

@@ -1,0 +1,60 @@
+package org.trestle.xmpp.stream;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.StreamCounters.Event;
+
+/**
+ * Writes the stanzas and acknowledgements of one stream to its transport, and reports the memory of unsent output. Confined to the
+ * stream's event loop.
+ */
+final class StreamOutput {
+    private final StreamTransport transport;
+    private final StreamCounters counters;
+    private final EarlyStanzas early;
+    private @Nullable BufferListener buffers;
+
+    StreamOutput(StreamTransport transport, StreamLimits limits, StreamCounters counters) {
+        this.transport = transport;
+        this.counters = counters;
+        this.early = new EarlyStanzas(limits.maxWaiting());
+    }
+
+    void write(Stanza stanza) {
+        counters.count(Event.STANZA_SENT);
+        transport.send(stanza);
+    }
+
+    /** Returns the queue for stanzas that are sent before the stream is open. */
+    EarlyStanzas early() {
+        return early;
+    }
+
+    /**
+     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4). Releasing the
+     * withheld stanzas can end the stream, so the acknowledgement goes through the stream instead of directly to the transport.
+     */
+    void sendFinalAcknowledgement(StreamCore stream) {
+        StreamListener listener = stream.listener();
+        StreamManagement management = listener == null ? null : listener.management();
+        if (management != null && management.isEnabled()) {
+            management.ending();
+            if (!stream.endedByPeer()) {
+                stream.sendXml(StreamXml.acknowledgement(management.handled()));
+            }
+        }
+    }
+
+    void watchBuffers(BufferListener watch) {
+        buffers = watch;
+        early.watch(watch);
+        transport.watchBuffers(watch);
+    }
+
+    /** A stream that has ended normally waits for its peer to read. Under memory pressure it does not. */
+    void discardUnderMemoryPressure() {
+        if (buffers != null && buffers.mustDiscard()) {
+            transport.discard();
+        }
+    }
+}
