@@ -19,7 +19,7 @@ public final class TableCatalog {
             Map.entry("cluster", LIVE_STATE),
             Map.entry(".staged", LIVE_STATE),
             Map.entry("draining", LIVE_STATE),
-            Map.entry("public-names", LIVE_STATE),
+            Map.entry(".public-names", LIVE_STATE),
             Map.entry("alarms-told", LIVE_STATE),
             Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),

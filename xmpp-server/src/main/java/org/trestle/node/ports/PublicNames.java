@@ -17,7 +17,10 @@ import org.trestle.cluster.time.Timers;
 /** The {@code trestle.node.public-name} of each node. A node that has one keeps it in a replicated row. Thread-safe. */
 public final class PublicNames {
     private static final Logger LOG = LoggerFactory.getLogger(PublicNames.class);
-    private static final String TABLE = "public-names";
+
+    /** The leading dot marks a table that a node may drop when it joins a cluster. */
+    private static final String TABLE = ".public-names";
+
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(3);
 
