@@ -13,11 +13,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Runs console commands directly over a node's socket, which avoids starting a process for each command. */
-final class AdminSocket {
+public final class AdminSocket {
 
     /** A command's exit status and its combined output and error streams. */
-    record Answer(int exit, String text) {
-        boolean succeeded() {
+    public record Answer(int exit, String text) {
+        public boolean succeeded() {
             return exit == 0;
         }
     }
@@ -25,7 +25,7 @@ final class AdminSocket {
     private AdminSocket() {}
 
     /** Runs a command. Returns null if no node answers. */
-    static @Nullable Answer execute(Path directory, String input, String... words) {
+    public static @Nullable Answer execute(Path directory, String input, String... words) {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
             return converse(channel, input, words);

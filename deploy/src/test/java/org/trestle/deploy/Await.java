@@ -6,18 +6,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Polls for a condition in another process. */
-final class Await {
+public final class Await {
     /**
      * A timeout that suffices even on a slow or briefly paused host. It costs nothing when the condition is met sooner.
      */
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static final long BETWEEN_NANOS = Duration.ofMillis(25).toNanos();
 
     private Await() {}
 
     /** Polls until the result is not null, and returns it. */
-    static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> probe) {
+    public static <T> T until(Duration limit, Supplier<String> what, Supplier<@Nullable T> probe) {
         long end = System.nanoTime() + limit.toNanos();
         while (true) {
             T answer = probe.get();
@@ -32,7 +32,7 @@ final class Await {
     }
 
     /** Polls until the condition holds, and returns the elapsed milliseconds. */
-    static long untilTrue(Duration limit, Supplier<String> what, Supplier<Boolean> probe) {
+    public static long untilTrue(Duration limit, Supplier<String> what, Supplier<Boolean> probe) {
         long begun = System.nanoTime();
         until(limit, what, () -> probe.get() ? Boolean.TRUE : null);
         return Duration.ofNanos(System.nanoTime() - begun).toMillis();

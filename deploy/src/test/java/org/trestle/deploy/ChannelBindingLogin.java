@@ -24,7 +24,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 
 /** A login with TLS channel binding (SCRAM-SHA-256-PLUS), which Smack does not support with the nodes' certificates. */
-final class ChannelBindingLogin implements AutoCloseable {
+public final class ChannelBindingLogin implements AutoCloseable {
     private static final String OPEN = "<?xml version='1.0'?><stream:stream xmlns='jabber:client' version='1.0'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='trestle.test'>";
     private static final String SASL = " xmlns='urn:ietf:params:xml:ns:xmpp-sasl'";
@@ -39,26 +39,29 @@ final class ChannelBindingLogin implements AutoCloseable {
 
     /** Connects and negotiates STARTTLS, stopping before authentication. */
     static ChannelBindingLogin connect(NodeProcess node) throws IOException, GeneralSecurityException {
-        ChannelBindingLogin login = new ChannelBindingLogin(new Socket(node.address(), node.clientPort()));
+        return connect(node.address(), node.clientPort());
+    }
+
+    public static ChannelBindingLogin connect(String host, int port) throws IOException, GeneralSecurityException {
+        ChannelBindingLogin login = new ChannelBindingLogin(new Socket(host, port));
         login.socket.setSoTimeout(60_000);
         login.exchange(OPEN, "</stream:features>");
         login.exchange("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", "/>");
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, new TrustManager[] {new TestClient.AnyCertificate()}, null);
-        login.socket =
-                context.getSocketFactory().createSocket(login.socket, TestCluster.DOMAIN, node.clientPort(), true);
+        login.socket = context.getSocketFactory().createSocket(login.socket, TestCluster.DOMAIN, port, true);
         return login;
     }
 
     /** Returns the certificate that the server presented. */
-    byte[] certificate() throws IOException, GeneralSecurityException {
+    public byte[] certificate() throws IOException, GeneralSecurityException {
         X509Certificate certificate =
                 (X509Certificate) ((SSLSocket) socket).getSession().getPeerCertificates()[0];
         return certificate.getEncoded();
     }
 
     /** Logs in with a binding to {@code certificate}, and returns the server's final response. */
-    String login(String user, String password, byte[] certificate) throws Exception {
+    public String login(String user, String password, byte[] certificate) throws Exception {
         exchange(OPEN, "</stream:features>");
         // SCRAM is implemented here because the server-first message has an extension that many libraries omit from the
         // signature (RFC 5802 5.1, XEP-0474).

@@ -14,11 +14,11 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /** Creates direct TLS sockets that offer one ALPN protocol (RFC 7301) and accept any certificate. */
-final class DirectTls extends SocketFactory {
+public final class DirectTls extends SocketFactory {
     private final String protocol;
     private final SSLContext context;
 
-    DirectTls(String protocol) {
+    public DirectTls(String protocol) {
         this.protocol = protocol;
         try {
             context = SSLContext.getInstance("TLS");

@@ -10,14 +10,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Shifts the clock of a process by an offset that is read from a file. Requires Debian's libfaketime. */
-final class FakeTime implements AutoCloseable {
+public final class FakeTime implements AutoCloseable {
     /** Null if the library is not installed. */
     private static final @Nullable Path LIBRARY = library();
 
     private final Path file;
 
     /** Starts with an offset of zero. */
-    FakeTime() throws IOException {
+    public FakeTime() throws IOException {
         file = Files.createTempFile("trestle-time", "");
         add(0);
     }
@@ -31,17 +31,17 @@ final class FakeTime implements AutoCloseable {
         }
     }
 
-    static boolean isInstalled() {
+    public static boolean isInstalled() {
         return LIBRARY != null;
     }
 
     /** Sets the offset of the process's clock. */
-    void add(int seconds) throws IOException {
+    public void add(int seconds) throws IOException {
         Files.writeString(file, String.format(Locale.ROOT, "%+d", seconds));
     }
 
     /** Returns the command prefix that applies the offset, or an empty list if libfaketime is missing. */
-    List<String> wrapper() {
+    public List<String> wrapper() {
         // The monotonic clock is not shifted, because it does not jump on real hosts either.
         return LIBRARY == null
                 ? List.of()

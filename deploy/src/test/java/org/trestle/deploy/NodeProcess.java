@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * One node, running as a process of the distribution with its own data directory. Its timeouts are longer than the
  * defaults: shared test hosts can pause for seconds, which would expire a two-second lease and close every stream.
  */
-final class NodeProcess {
+public final class NodeProcess {
     /** The number of consecutive ports that a node uses. */
     static final int PORTS = 6;
 
@@ -37,10 +37,11 @@ final class NodeProcess {
     static final List<String> RESTORE_SIGHUP = List.of("env", "--default-signal=HUP");
 
     /** A node that runs for a minute gains nothing from the optimizing compiler, which would double its CPU usage. */
-    static final String JAVA = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    public static final String JAVA = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
 
-    static final Path DISTRIBUTION = prepared(Path.of(System.getProperty("trestle.distribution", "target/trestle"))
-            .toAbsolutePath());
+    public static final Path DISTRIBUTION =
+            prepared(Path.of(System.getProperty("trestle.distribution", "target/trestle"))
+                    .toAbsolutePath());
 
     private static final Duration START_LIMIT = Duration.ofSeconds(180);
     private static final Pattern STATE = Pattern.compile("\"state\"\\s*:\\s*\"([^\"]*)\"");

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.junit.jupiter.api.Assumptions;
 
 /** Checks for external programs that tests depend on. */
-final class Programs {
+public final class Programs {
     private Programs() {}
 
     static boolean has(String name) {
@@ -27,7 +27,7 @@ final class Programs {
     }
 
     /** Skips the test, with the reason, if a program is missing. */
-    static void need(String... names) {
+    public static void need(String... names) {
         for (String name : names) {
             Assumptions.assumeTrue(has(name), name + " is not on this machine (.ci/run installs it)");
         }

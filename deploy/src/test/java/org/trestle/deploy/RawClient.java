@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A connection that writes exactly the text it is given and reads only on request, so that it can misbehave. */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 20_000;
 
     private final Socket socket;
     private final StringBuilder unread = new StringBuilder();
     private String jid = "";
 
-    RawClient(Socket socket, String source, InetSocketAddress target) throws IOException {
+    public RawClient(Socket socket, String source, InetSocketAddress target) throws IOException {
         this.socket = socket;
         try {
             // A small buffer leaves unread output in the node's memory instead of the kernel's.
@@ -48,7 +48,7 @@ final class RawClient implements AutoCloseable {
                 new InetSocketAddress(node.address(), node.clientPort()));
     }
 
-    static String attribute(String xml, String name) {
+    public static String attribute(String xml, String name) {
         Matcher value = Pattern.compile("\\s" + name + "=['\"]([^'\"]*)").matcher(xml);
         if (!value.find()) {
             throw new AssertionError("there is no attribute " + name + " in " + xml);
@@ -56,14 +56,14 @@ final class RawClient implements AutoCloseable {
         return value.group(1);
     }
 
-    void openStream(String domain) throws IOException {
+    public void openStream(String domain) throws IOException {
         write("<stream:stream to='" + domain
                 + "' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>");
         await("</stream:features>");
     }
 
     /** Authenticates, anonymously if there is no user, and binds a resource. Throws if the node refuses. */
-    void login(String domain, @Nullable String user, String password) throws IOException {
+    public void login(String domain, @Nullable String user, String password) throws IOException {
         openStream(domain);
         String response = user == null
                 ? "='ANONYMOUS'>="
@@ -83,20 +83,20 @@ final class RawClient implements AutoCloseable {
         jid = bound;
     }
 
-    String jid() {
+    public String jid() {
         return jid;
     }
 
-    void write(String text) throws IOException {
+    public void write(String text) throws IOException {
         write(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    void write(byte[] bytes) throws IOException {
+    public void write(byte[] bytes) throws IOException {
         socket.getOutputStream().write(bytes);
     }
 
     /** Reads until the pattern matches, discards the input up to the end of the match, and returns the match. */
-    String await(String regex) throws IOException {
+    public String await(String regex) throws IOException {
         Pattern pattern = Pattern.compile(regex);
         byte[] buffer = new byte[16 << 10];
         while (true) {
@@ -115,7 +115,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Reads and discards all further input on a thread of its own, until the connection ends. */
-    void discardInput() throws IOException {
+    public void discardInput() throws IOException {
         socket.setSoTimeout(0);
         InputStream in = socket.getInputStream();
         Thread reader = new Thread(() -> {

@@ -22,7 +22,7 @@ import org.trestle.turn.stun.StunMethod;
 import org.trestle.turn.stun.StunWriter;
 
 /** A TURN allocation over TCP, which ends with its connection, or the error with which it was refused. */
-final class RelayedCall implements AutoCloseable {
+public final class RelayedCall implements AutoCloseable {
     private static final int HEADER = 20;
     private static final int UDP = 17 << 24;
     private static final int CHALLENGE = 401;
@@ -41,9 +41,13 @@ final class RelayedCall implements AutoCloseable {
     }
 
     static RelayedCall open(NodeProcess node, String user, String password) throws IOException {
+        return open(node.address(), node.turnPort(), user, password);
+    }
+
+    public static RelayedCall open(String host, int port, String user, String password) throws IOException {
         ByteBuf first = allocate(
                 null); // Build the request before connecting, because the relay quickly closes a silent connection.
-        RelayedCall call = new RelayedCall(new Socket(node.address(), node.turnPort()));
+        RelayedCall call = new RelayedCall(new Socket(host, port));
         StunMessage challenge = call.ask(first);
         if (code(challenge) != CHALLENGE) {
             throw new IOException("an Allocate without credentials was answered with " + code(challenge));
@@ -117,10 +121,17 @@ final class RelayedCall implements AutoCloseable {
 
     /** Binds a channel to a port of 127.0.0.1, which sends nothing to that port. Returns the error code, or 0. */
     int bindChannelToLoopback(int port) throws IOException {
+        return bindChannel("127.0.0.1", port);
+    }
+
+    /** Binds a channel to a peer with an IPv4 address, which sends nothing to the peer. Returns the error code, or 0. */
+    public int bindChannel(String address, int port) throws IOException {
+        int host = Unpooled.wrappedBuffer(InetAddress.getByName(address).getAddress())
+                .readInt();
         ByteBuf peer = Unpooled.buffer()
                 .writeShort(IPV4)
                 .writeShort(port ^ (MAGIC_COOKIE >>> 16))
-                .writeInt(0x7f000001 ^ MAGIC_COOKIE);
+                .writeInt(host ^ MAGIC_COOKIE);
         StunWriter writer = new StunWriter();
         writer.begin(
                         Unpooled.buffer(),
@@ -134,7 +145,7 @@ final class RelayedCall implements AutoCloseable {
     }
 
     /** Returns the error code, or 0 if the allocation succeeded. */
-    int code() {
+    public int code() {
         return code;
     }
 

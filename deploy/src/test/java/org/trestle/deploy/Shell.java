@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs short-lived programs. */
-final class Shell {
+public final class Shell {
 
     /** A program's exit status and its combined output and error streams. */
-    record Result(int exit, String text) {}
+    public record Result(int exit, String text) {}
 
     private Shell() {}
 
     /** Runs a program that must succeed, and returns its output. */
-    static String run(String... command) throws IOException, InterruptedException {
+    public static String run(String... command) throws IOException, InterruptedException {
         Result result = tryRun(command);
         if (result.exit() != 0) {
             throw new IOException(String.join(" ", command) + " exits with " + result.exit() + ": " + result.text());
@@ -22,7 +22,7 @@ final class Shell {
         return result.text();
     }
 
-    static Result tryRun(String... command) throws IOException, InterruptedException {
+    public static Result tryRun(String... command) throws IOException, InterruptedException {
         Process process =
                 new ProcessBuilder(List.of(command)).redirectErrorStream(true).start();
         process.getOutputStream().close();

@@ -8,14 +8,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Parses a tutorial page: each {@code sh} block is a step, and a {@code text} block after it is that step's expected output. */
-final class TutorialPage {
+public final class TutorialPage {
     private static final Pattern BLOCK = Pattern.compile("^```(\\w*)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
     /** Shell commands, and the lines that their output must contain. In an expected line, "..." matches any text. */
-    record Step(String commands, List<String> expected) {
+    public record Step(String commands, List<String> expected) {
 
         /** Returns whether the output contains the expected lines in order. Other lines and the width of spaces are ignored. */
-        boolean matches(String output) {
+        public boolean matches(String output) {
             int matched = 0;
             for (String line : output.lines().toList()) {
                 if (matched < expected.size() && squeeze(line).matches(regex(expected.get(matched)))) {
@@ -39,7 +39,7 @@ final class TutorialPage {
     private TutorialPage() {}
 
     /** Returns the steps of a page. Rejects any other kind of code block, so that no block on a page goes untested. */
-    static List<Step> steps(String markdown) {
+    public static List<Step> steps(String markdown) {
         List<Step> steps = new ArrayList<>();
         Matcher block = BLOCK.matcher(markdown);
         while (block.find()) {

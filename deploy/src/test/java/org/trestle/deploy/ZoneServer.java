@@ -16,7 +16,7 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** A DNS server whose records the test can change. */
-final class ZoneServer implements AutoCloseable {
+public final class ZoneServer implements AutoCloseable {
     private final DatagramSocket socket;
     private volatile List<Record> records = List.of();
 
@@ -25,7 +25,11 @@ final class ZoneServer implements AutoCloseable {
     }
 
     ZoneServer(String address) throws IOException {
-        socket = new DatagramSocket(0, InetAddress.getByName(address));
+        this(address, 0);
+    }
+
+    public ZoneServer(String address, int port) throws IOException {
+        socket = new DatagramSocket(port, InetAddress.getByName(address));
         Thread thread = new Thread(this::serve, "zone-server");
         thread.setDaemon(true);
         thread.start();
@@ -37,7 +41,7 @@ final class ZoneServer implements AutoCloseable {
     }
 
     /** Replaces the records. The lines have the format of {@code dns expected}: name, TTL, IN, type, data. */
-    void publish(List<String> lines) throws IOException {
+    public void publish(List<String> lines) throws IOException {
         List<Record> read = new ArrayList<>();
         for (String line : lines) {
             String[] parts = line.split(" +", 5);
