@@ -13,7 +13,7 @@ final class ArchitectureTest {
     private static final List<String> LAYERS = List.of(
             "stream..",
             "policy",
-            "endpoint",
+            "endpoint..",
             "session",
             "session.binding",
             "sm",

@@ -19,7 +19,7 @@ public record ComponentNames(CallBridges callBridges, LocalDomains domains) {
         return dot > 0 && domains.test(domain.substring(dot + 1)) ? domain.substring(0, dot) : null;
     }
 
-    /** Whether a call bridge of the cluster may connect as this domain. */
+    /** Returns whether a call bridge of the cluster may connect as this domain. */
     public boolean isComponent(String domain) {
         String name = name(domain);
         return name != null && callBridges.find(name) != null;

@@ -70,8 +70,8 @@ final class ComponentSequence {
             return;
         }
         name = connection.audience() + '/' + requestedName;
-        count = (int) Long.parseLong(
-                requestedCount); // Truncation is harmless, because sequence numbers are compared by subtraction.
+        // Truncation is harmless, because sequence numbers are compared by subtraction.
+        count = (int) Long.parseLong(requestedCount);
         if (requests == MAX_PENDING_REQUESTS) {
             refuse(
                     request,
@@ -86,8 +86,8 @@ final class ComponentSequence {
                 replication.whenSafe(connection, () -> replication.whenSafe(connection, () -> answer(request))));
     }
 
-    private static @Nullable String attribute(@Nullable Element of, String name, Pattern form) {
-        String value = of == null ? null : of.attribute(name);
+    private static @Nullable String attribute(@Nullable Element element, String name, Pattern form) {
+        String value = element == null ? null : element.attribute(name);
         return value != null && form.matcher(value).matches() ? value : null;
     }
 

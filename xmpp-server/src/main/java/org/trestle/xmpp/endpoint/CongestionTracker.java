@@ -15,7 +15,7 @@ import org.trestle.xmpp.stream.StreamError;
  * reading, how much was written since then, and which senders are paused as a result. Confined to the event loop of the
  * endpoint, except for the methods marked as thread-safe.
  */
-final class CongestionTracker {
+public final class CongestionTracker {
     /** The limit of bytes in flight to the event loop. Stanzas beyond it are bounced. */
     private static final long MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 
@@ -35,8 +35,11 @@ final class CongestionTracker {
         this.context = context;
     }
 
-    /** Returns false when there is no room for the stanza on its way to the loop. Thread-safe. */
-    boolean reserve(Stanza stanza, Priority sender) {
+    /**
+     * Reserves room for a stanza that is about to be queued on the endpoint's event loop, and returns false if there is
+     * none. {@link #unreserve} releases the reservation. Thread-safe.
+     */
+    public boolean reserve(Stanza stanza, Priority sender) {
         int size = stanza.footprint();
         if (context.memory().tryAcquireRouting(size, sender, inFlightBytes.getAndAdd(size), MAX_IN_FLIGHT_BYTES)) {
             return true;
@@ -46,8 +49,8 @@ final class CongestionTracker {
         return false;
     }
 
-    /** Returns whether stanzas pile up for the loop while the routing budget is filling. Thread-safe. */
-    boolean isBacklogged() {
+    /** Returns whether a local sender should pause, because stanzas pile up while the routing budget is filling. Thread-safe. */
+    public boolean isBacklogged() {
         return inFlightBytes.get() > MemoryLimits.SMALL_BACKLOG_BYTES
                 && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
     }
@@ -58,7 +61,7 @@ final class CongestionTracker {
     }
 
     /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
-    void unreserve(Stanza stanza) {
+    public void unreserve(Stanza stanza) {
         int size = stanza.footprint();
         inFlightBytes.addAndGet(-size);
         context.memory().routing().release(size);

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -188,7 +190,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /**
-     * Whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
+     * Returns whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
      * error here. Thread-safe.
      */
     public boolean willResend() {
@@ -197,22 +199,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     // Outbound stanzas.
 
-    /**
-     * Reserves room for a stanza that is about to be queued on the endpoint's event loop, and returns false if there is
-     * none. {@link #unreserve} releases the reservation. Thread-safe.
-     */
-    public final boolean reserve(Stanza stanza, Priority sender) {
-        return congestion.reserve(stanza, sender);
-    }
-
-    /** Returns whether a local sender should pause until its stanza has reached this endpoint's loop. Thread-safe. */
-    public final boolean isBacklogged() {
-        return congestion.isBacklogged();
-    }
-
-    /** Releases the reservation of a stanza that has reached the event loop or never will. Thread-safe. */
-    public final void unreserve(Stanza stanza) {
-        congestion.unreserve(stanza);
+    /** Returns the tracker through which other event loops reserve room for their stanzas. */
+    public final CongestionTracker congestion() {
+        return congestion;
     }
 
     /**
@@ -220,22 +209,14 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
      * omitted: the stream ends when there is no room for one.
      */
     public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
-        return deliver(stanza, source, false);
+        return deliver(stanza, source, false, source == null ? null : source.priority(), StanzaOrigin.none());
     }
 
     /**
-     * Like {@link #deliver(Stanza, StanzaSource)}.
+     * Like {@link #deliver(Stanza, StanzaSource)}, with the details that the router knows.
      *
      * @param copy whether other recipients also get this stanza
-     */
-    public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source, boolean copy) {
-        return deliver(stanza, source, copy, source == null ? null : source.priority(), StanzaOrigin.none());
-    }
-
-    /**
-     * Like {@link #deliver(Stanza, StanzaSource, boolean)}, for a stanza whose sender may be known without a source.
-     *
-     * @param sender null for the server's own stanzas
+     * @param sender the sender's priority, or null for the server's own stanzas
      */
     public final Delivery deliver(
             Stanza stanza,
@@ -302,7 +283,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     // Memory accounting.
 
-    /** Returns the account of this endpoint's memory. */
+    /** Returns the accounting of this endpoint's memory. */
     public final EndpointMemory memory() {
         return memory;
     }
@@ -311,7 +292,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         return admission;
     }
 
-    /** Returns the heap that the endpoint holds besides its queues, in bytes. On the loop. */
+    /** Returns the heap that the endpoint holds besides its queues, in bytes. Runs on the endpoint's event loop. */
     protected abstract long stateBytes();
 
     /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
@@ -319,14 +300,14 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         memory.setStateBytes(isClosed() ? 0 : stateBytes() + outbox.deferredBytes());
     }
 
-    /** Starts to charge the buffers of the current stream. On the loop. */
+    /** Starts to charge the buffers of the current stream. Runs on the endpoint's event loop. */
     final void watchStream() {
         stream.watchBuffers(memory.newStream());
     }
 
     // Inbound stanzas, which subclasses handle.
 
-    /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. On the loop. */
+    /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. Runs on the endpoint's event loop. */
     public final void pending(Stanza request, CompletionStage<?> done) {
         pending.add(request, done);
     }

@@ -97,7 +97,10 @@ public final class Endpoints {
         lastCommitted = source;
     }
 
-    /** The sequence number of the session's last room message in the log, or 0 if none is known. On the thread that applies the log. */
+    /**
+     * Returns the sequence number of the session's last room message in the log, or 0 if none is known. Runs on the thread that
+     * applies the log.
+     */
     public int lastCommitted(String session) {
         return lastCommitted.applyAsInt(session);
     }
@@ -135,7 +138,7 @@ public final class Endpoints {
         return expected.contains(id) && !byId.containsKey(id);
     }
 
-    /** Called on the endpoint's loop. */
+    /** Unregisters an endpoint. Runs on the endpoint's event loop. */
     public void remove(Endpoint endpoint) {
         byId.remove(endpoint.id(), endpoint);
         invalidateLookups();
@@ -180,7 +183,7 @@ public final class Endpoints {
         return byId.size();
     }
 
-    /** Ticks every endpoint on its loop. */
+    /** Runs the periodic checks of every endpoint on its event loop. */
     public void tick() {
         forEachLoop((loop, endpoints) -> endpoints.forEach(Endpoint::tick));
     }

@@ -12,7 +12,7 @@ public interface NodeReplication {
     boolean mayHaveFailedOver();
 
     /**
-     * Whether clients may send stanzas again after a failover, so that stanzas need sequence numbers. This remains true while a node
+     * Returns whether clients may send stanzas again after a failover, so that stanzas need sequence numbers. This remains true while a node
      * is temporarily without a standby, because the node keeps its own sessions when it is fenced. Thread-safe.
      */
     boolean supportsFailover();

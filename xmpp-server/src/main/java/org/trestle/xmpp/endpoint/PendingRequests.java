@@ -7,7 +7,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * The stanzas of one endpoint that wait for the cluster to commit a change. The endpoint is not read while it has too many of them.
- * Unlike {@link Backpressure} this has no time limit, because only the endpoint's own requests are in the way. Confined to the event
+ * Unlike {@link Backpressure} this has no time limit, because only the endpoint's own requests cause the pause. Confined to the event
  * loop of the endpoint.
  */
 final class PendingRequests {

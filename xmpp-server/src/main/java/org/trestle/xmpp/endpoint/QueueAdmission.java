@@ -110,7 +110,7 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether a room's stanza with an anonymous author is delivered to this account. The author cannot be told of a refusal,
+     * Returns whether a room's stanza with an anonymous author is delivered to this account. The author cannot be notified of a refusal,
      * so a stanza is omitted only when the queue is half full or the node is short of memory.
      */
     boolean admitsFromRoom(Stanza stanza) {
@@ -163,7 +163,7 @@ public final class QueueAdmission {
 
     /**
      * Anonymous senders together may fill one half of the queue, and a single one a quarter if the peer is stalled. The third quarter is
-     * open to those who have little in the queue, and the last quarter to none of them.
+     * open to anonymous senders with little in the queue, and the last quarter is closed to all of them.
      */
     private boolean admitsFromAnonymous(Stanza stanza, boolean fromRoom) {
         long queued = queueCost();

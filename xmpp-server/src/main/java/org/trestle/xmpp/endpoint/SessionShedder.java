@@ -23,7 +23,7 @@ import org.trestle.xmpp.stream.StreamError;
 
 /**
  * Frees one budget under pressure by ending its least trusted and largest consumers. Within a rank, the owner (an account, or the
- * network address of anonymous sessions) that holds most loses its largest session first. Call bridges and Jitsi services are
+ * network address of anonymous sessions) that holds the most memory loses its largest session first. Call bridges and Jitsi services are
  * never shed. Thread-safe.
  */
 final class SessionShedder {

@@ -18,7 +18,7 @@ public enum ConflictPolicy {
     /** The new session gets the requested resource with a random suffix. */
     RENAME;
 
-    /** The policy of that name in lower case, or null. */
+    /** Returns the policy of that name in lower case, or null. */
     public static @Nullable ConflictPolicy of(String name) {
         for (ConflictPolicy policy : values()) {
             if (policy.settingValue().equals(name)) {
@@ -28,7 +28,7 @@ public enum ConflictPolicy {
         return null;
     }
 
-    /** The name in lower case. */
+    /** Returns the name in lower case. */
     public String settingValue() {
         return name().toLowerCase(Locale.ROOT);
     }

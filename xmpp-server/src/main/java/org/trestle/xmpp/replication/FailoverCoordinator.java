@@ -82,7 +82,7 @@ public final class FailoverCoordinator implements Directory.Listener {
         return new SessionHandover(cluster, sessions, migration, replicator, loops);
     }
 
-    /** Suspended sessions continue from the state that the standby had received. */
+    /** Starts or suspends this node's work. Suspended sessions continue from the state that the standby had received. */
     private void onServingChanged(boolean serving) {
         if (serving) {
             hasServed = true;

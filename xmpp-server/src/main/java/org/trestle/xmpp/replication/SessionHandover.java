@@ -74,7 +74,7 @@ public final class SessionHandover {
     private final Map<NodeId, Long> refusedAt = new ConcurrentHashMap<>();
 
     /** Sessions of lost nodes that this node holds as their standby. They would end if it stopped. */
-    private final Map<String, Binding> inherited = new ConcurrentHashMap<>();
+    private final Map<String, Binding> orphaned = new ConcurrentHashMap<>();
 
     /** Sessions that have moved to a peer which may not have fetched their state yet. */
     private final Map<String, OutgoingMove> outgoingMoves = new ConcurrentHashMap<>();
@@ -115,7 +115,7 @@ public final class SessionHandover {
                 @Override
                 public void suspended(Binding before, Binding after) {
                     if (after.node().equals(cluster.self())) {
-                        inherited.put(after.session(), after);
+                        orphaned.put(after.session(), after);
                     }
                 }
 
@@ -126,21 +126,21 @@ public final class SessionHandover {
                     }
                 }
             });
-            cluster.directory().waiting().forEach(binding -> inherited.put(binding.session(), binding));
+            cluster.directory().waiting().forEach(binding -> orphaned.put(binding.session(), binding));
         } else if (!on && before != null) {
             subscription = null;
             before.close();
-            inherited.clear();
+            orphaned.clear();
             outgoingMoves.clear();
         }
     }
 
-    /** Whether sessions can continue on another node. A node has a standby exactly if a peer accepts sessions. */
+    /** Returns whether sessions can continue on another node. A node has a standby exactly if a peer accepts sessions. */
     public boolean isPossible() {
         return context.replication().hasStandby();
     }
 
-    /** Whether all members support adoption. */
+    /** Returns whether all members support adoption. */
     public boolean canMoveDetached() {
         return cluster.level() >= Cluster.RESOURCE_LIMITS;
     }
@@ -170,10 +170,10 @@ public final class SessionHandover {
         });
     }
 
-    /** Offers inherited sessions, and checks on those that have left. Called a few times per second. */
+    /** Offers the sessions of lost nodes to peers, and checks whether moved sessions have been restored. It is called a few times per second. */
     public void step() {
-        inherited.values().removeIf(binding -> !isUnchanged(binding));
-        for (Binding binding : inherited.values()) {
+        orphaned.values().removeIf(binding -> !isUnchanged(binding));
+        for (Binding binding : orphaned.values()) {
             if (canMoveDetached() && inFlight.size() < MAX_IN_FLIGHT && inFlight.add(binding.session())) {
                 request(binding);
             }
@@ -229,17 +229,17 @@ public final class SessionHandover {
                 .toList();
     }
 
-    /** The number of sessions of lost nodes that this node still holds. */
-    public int inherited() {
-        return (int) inherited.values().stream().filter(this::isUnchanged).count();
+    /** Returns the number of sessions of lost nodes that this node still holds. */
+    public int orphanedCount() {
+        return (int) orphaned.values().stream().filter(this::isUnchanged).count();
     }
 
-    /** Whether a peer may still need this node to restore a session. */
+    /** Returns whether a peer may still need this node to restore a session. */
     public boolean isInProgress() {
         return !inFlight.isEmpty() || !outgoingMoves.isEmpty();
     }
 
-    /** Whether every peer has just refused, for example because the whole cluster is stopping. */
+    /** Returns whether every peer has just refused, for example because the whole cluster is stopping. */
     public boolean isRefusedByAll() {
         return peers().isEmpty();
     }

@@ -89,7 +89,8 @@ final class BareJidRouting {
             Binding binding = bindings.get(i);
             if (Availability.priority(binding) == highest
                     && !binding.session().equals(excludedSession)
-                    && delivery.to(binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, envelope)) {
+                    && delivery.deliverTo(
+                            binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, envelope)) {
                 sent = true;
             }
         }
@@ -134,7 +135,7 @@ final class BareJidRouting {
         boolean sent = false;
         for (Binding binding : directory.bindings(account.toString())) {
             if (Availability.isAvailable(binding) && Availability.priority(binding) >= lowest) {
-                sent |= delivery.to(binding, RecipientMode.EACH, envelope);
+                sent |= delivery.deliverTo(binding, RecipientMode.EACH, envelope);
             }
         }
         return sent;

@@ -93,7 +93,7 @@ final class CarbonRouting {
                 }
                 Message copy = new Message(
                         message.type(), account.withResource(binding.resource()), account, null, null, content);
-                delivery.to(binding, RecipientMode.EACH, envelope.with(copy));
+                delivery.deliverTo(binding, RecipientMode.EACH, envelope.with(copy));
             }
         }
     }

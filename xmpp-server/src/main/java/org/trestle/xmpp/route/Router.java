@@ -96,7 +96,7 @@ public final class Router implements StanzaRouter {
                 new FailoverBuffer.Listener() {
                     @Override
                     public void deliver(Binding to, RecipientMode recipient, Envelope envelope) {
-                        if (!delivery.to(to, recipient, envelope)) {
+                        if (!delivery.deliverTo(to, recipient, envelope)) {
                             ended(to.session(), recipient, envelope);
                         }
                     }
@@ -247,7 +247,7 @@ public final class Router implements StanzaRouter {
         Binding binding = directory.binding(to.bareJid().toString(), to.resource());
         if (binding == null || binding.session().equals(excludedEndpoint)) {
             routeToUnboundResource(to, envelope, excludedEndpoint);
-        } else if (!delivery.to(binding, RecipientMode.ADDRESS, envelope)) {
+        } else if (!delivery.deliverTo(binding, RecipientMode.ADDRESS, envelope)) {
             if (delivery.isLocal(binding.node())) {
                 routeToUnboundResource(to, envelope, binding.session());
             } else {

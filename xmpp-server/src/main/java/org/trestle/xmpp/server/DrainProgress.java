@@ -3,7 +3,7 @@ package org.trestle.xmpp.server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What still depends on this node.
+ * The sessions and connections that still depend on a draining node.
  *
  * @param sessions client sessions, including detached ones
  * @param components component connections

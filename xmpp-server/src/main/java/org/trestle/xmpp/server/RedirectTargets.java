@@ -9,7 +9,7 @@ import org.trestle.net.peer.ConnectionPeer;
  */
 public interface RedirectTargets {
 
-    /** Whether another node accepts connections, even if it has no address to which peers may be redirected. */
+    /** Returns whether another node accepts connections, even if it has no address to which peers may be redirected. */
     boolean hasNodes();
 
     /** Returns the addresses to which this client may be redirected. */

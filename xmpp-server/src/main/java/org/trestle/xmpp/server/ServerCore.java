@@ -284,7 +284,7 @@ final class ServerCore {
         return requests;
     }
 
-    /** The components whose active connection is on this node. */
+    /** Returns the components whose active connection is on this node. */
     List<DomainJid> activeLocalComponents() {
         return connected.get().stream()
                 .filter(domain -> {

@@ -247,7 +247,7 @@ final class StreamDrainer {
         if (!cluster.serving() || !handover.isPossible()) {
             return true;
         }
-        int left = handover.inherited()
+        int left = handover.orphanedCount()
                 + count(session -> session.isRestoring() || (session.isResumable() && handover.canMoveDetached()));
         if (timers.nanos() - shutdownDeadline >= 0) {
             LOG.warn("the handover did not finish within {} s; sessions left: {}", SHUTDOWN_TIMEOUT.toSeconds(), left);
@@ -262,7 +262,7 @@ final class StreamDrainer {
                 .count();
     }
 
-    /** What a shutdown at this moment would disturb. */
+    /** Returns what a shutdown at this moment would disturb. */
     DrainProgress remaining(int components) {
         synchronized (lock) {
             if (!isActive()) {
@@ -272,7 +272,7 @@ final class StreamDrainer {
             int leftToStandby =
                     handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
             return new DrainProgress(
-                    Math.max(0, sessions.size() - leftToStandby) + handover.inherited(),
+                    Math.max(0, sessions.size() - leftToStandby) + handover.orphanedCount(),
                     components,
                     componentDrainer == null ? null : componentDrainer.moving(),
                     cluster.serving()

@@ -231,7 +231,7 @@ public final class XmppServer {
         return accepted;
     }
 
-    /** Whether new clients can connect. */
+    /** Returns whether new clients can connect. */
     public boolean isReady() {
         return gate.isReady();
     }

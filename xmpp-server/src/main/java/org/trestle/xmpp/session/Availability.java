@@ -22,12 +22,12 @@ public final class Availability {
 
     private Availability() {}
 
-    /** The attributes of a session that has not sent initial presence, or went unavailable. */
+    /** Returns the attributes of a session that has not sent initial presence, or went unavailable. */
     public static byte[] connected() {
         return CONNECTED;
     }
 
-    /** The attributes of an available session; {@code priority} is -128 to 127. */
+    /** Returns the attributes of an available session; {@code priority} is -128 to 127. */
     public static byte[] available(int priority) {
         return new byte[] {(byte) priority};
     }
@@ -52,7 +52,7 @@ public final class Availability {
         return attributes.length == 1 || (attributes.length > 1 && (attributes[1] & UNAVAILABLE) == 0);
     }
 
-    /** The priority of an available session, {@link Integer#MIN_VALUE} for one that is not available. */
+    /** Returns the priority of an available session, {@link Integer#MIN_VALUE} for one that is not available. */
     public static int priority(Binding binding) {
         byte[] attributes = binding.attributes();
         return isAvailable(attributes) ? attributes[0] : Integer.MIN_VALUE;

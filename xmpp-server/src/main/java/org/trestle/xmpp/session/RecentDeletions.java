@@ -42,7 +42,7 @@ final class RecentDeletions {
         }
     }
 
-    /** Whether the account was deleted after {@link #count} returned {@code seen}; also true if that is no longer known. */
+    /** Returns whether the account was deleted after {@link #count} returned {@code seen}; also true if that is no longer known. */
     boolean isDeletedSince(String account, long seen) {
         if (count == seen) {
             return false;

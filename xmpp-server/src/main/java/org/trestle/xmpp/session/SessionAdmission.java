@@ -56,7 +56,7 @@ public final class SessionAdmission {
         return StanzaError.of(StanzaError.Condition.RESOURCE_CONSTRAINT, text);
     }
 
-    /** Returns whether a session may move here from another node. It may use half of what the next priority has in addition. */
+    /** Returns whether a session may move here from another node. Its limit is halfway to that of the next higher priority. */
     public boolean admitsResumption(Priority priority) {
         Priority next = priority == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
         if (sessions.used() < (priority.shareOf(sessions.limit()) + next.shareOf(sessions.limit())) / 2) {

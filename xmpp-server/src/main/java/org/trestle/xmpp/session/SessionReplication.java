@@ -1,6 +1,6 @@
 package org.trestle.xmpp.session;
 
-import org.trestle.xmpp.endpoint.LogPosition;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.jid.Jid;
 
 /**

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.session;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.endpoint.StanzaOrigin;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamManagement;
 

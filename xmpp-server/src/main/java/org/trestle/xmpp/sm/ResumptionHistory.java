@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Keeps the handled counts of recently ended resumable sessions. A client that resumes too late is told the count, so
+ * Keeps the handled counts of recently ended resumable sessions. A client that resumes too late is sent the count, so
  * that it resends only the later stanzas (XEP-0198 5). Thread-safe.
  */
 public final class ResumptionHistory {

@@ -2,8 +2,8 @@ package org.trestle.xmpp.sm;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.endpoint.StanzaOrigin;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.Stanza;
 

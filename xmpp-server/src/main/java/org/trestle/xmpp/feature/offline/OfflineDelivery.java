@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -280,7 +281,8 @@ final class OfflineDelivery implements Directory.Listener {
         }
         // Deliver it as a copy, so that it is not rerouted if the session ends. It stays in the store until it is
         // confirmed.
-        boolean taken = session.deliver(kept.delivered(), null, true) == Endpoint.Delivery.ACCEPTED;
+        boolean taken =
+                session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
         if (taken) {
             delivered.increment();
         }

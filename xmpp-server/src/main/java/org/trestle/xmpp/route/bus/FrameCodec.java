@@ -158,10 +158,10 @@ public final class FrameCodec {
                             kind == FrameType.PRESENCE_AVAILABLE,
                             new PresenceOrigin(Jid.of(StanzaCodec.text(in)), StanzaCodec.text(in)),
                             Jid.of(StanzaCodec.text(in)));
-                default -> throw new IllegalArgumentException("frame of kind " + kind);
+                default -> throw new IllegalArgumentException("unknown frame type " + kind);
             };
         } catch (IndexOutOfBoundsException truncated) {
-            throw new IllegalArgumentException("frame is cut short", truncated);
+            throw new IllegalArgumentException("the frame is truncated", truncated);
         }
     }
 

@@ -70,7 +70,7 @@ final class ComponentConnectionSelector {
                 && !delivery.isLocal(connection.node())
                 && envelope.hops() <= Envelope.MAX_HOPS;
         if (!isTracked) {
-            return delivery.to(connection.node(), connection.connection(), recipient, envelope);
+            return delivery.deliverTo(connection.node(), connection.connection(), recipient, envelope);
         }
         ComponentResendQueue.Outcome outcome = resendQueue.send(connection, envelope);
         if (outcome == ComponentResendQueue.Outcome.REFUSED) {

@@ -220,8 +220,8 @@ final class ComponentResendQueue {
         resendUnconfirmed(queue -> {
             boolean isLost = queue.to.node().equals(node) && !isAttached(queue);
             if (isLost && directory.active(queue.to.domain()) == null) {
-                reconnectBuffer.expectReconnect(
-                        queue.to.domain()); // Buffering must start before the resent stanzas are routed.
+                // Buffering must start before the resent stanzas are routed.
+                reconnectBuffer.expectReconnect(queue.to.domain());
             }
             return isLost;
         });

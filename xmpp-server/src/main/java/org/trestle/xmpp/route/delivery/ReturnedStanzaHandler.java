@@ -118,7 +118,7 @@ public final class ReturnedStanzaHandler {
             return; // A duplicate could not be detected, and the stanza has most probably arrived.
         }
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
-        if (!delivery.to(session, routed.recipient(), rerouted)) {
+        if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
             delivery.endpointEnded(session.session(), routed.recipient(), rerouted);
         }
     }
@@ -129,7 +129,7 @@ public final class ReturnedStanzaHandler {
                 undelivered.withDelayStamp(message, returnedFrame.at()), null, 1, routed.session(), routed.number());
         Binding currentSession = currentSession(to, routed.endpoint());
         if (currentSession != null && routed.recipient() != RecipientMode.ADDRESS) {
-            if (!delivery.to(currentSession, routed.recipient(), rerouted)) {
+            if (!delivery.deliverTo(currentSession, routed.recipient(), rerouted)) {
                 router.reroute(rerouted, currentSession.session());
             }
         } else if (currentSession == null

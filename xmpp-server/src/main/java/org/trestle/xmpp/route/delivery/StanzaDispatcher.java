@@ -71,7 +71,7 @@ public final class StanzaDispatcher {
      * Delivers to a session on any node, or buffers the stanza while the session fails over. Returns false if the
      * stanza was not handled.
      */
-    public boolean to(Binding session, RecipientMode recipient, Envelope envelope) {
+    public boolean deliverTo(Binding session, RecipientMode recipient, Envelope envelope) {
         boolean isLocal = isLocal(session.node());
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
         if (failoverBuffer.buffer(session, recipient, envelope, isLocal && here == null)) {
@@ -82,14 +82,14 @@ public final class StanzaDispatcher {
         }
         return isLocal
                 ? here != null && deliverLocally(here, recipient, envelope)
-                : to(session.node(), session.session(), recipient, envelope);
+                : deliverTo(session.node(), session.session(), recipient, envelope);
     }
 
     /**
      * Delivers to an endpoint on the given node. Returns false, without handling the stanza, if the endpoint is missing
      * or unreachable.
      */
-    public boolean to(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
+    public boolean deliverTo(NodeId node, String endpoint, RecipientMode recipient, Envelope envelope) {
         if (isLocal(node)) {
             Endpoint here = endpoints.get(endpoint);
             return here != null && deliverLocally(here, recipient, envelope);
@@ -115,7 +115,7 @@ public final class StanzaDispatcher {
         Stanza stanza = envelope.stanza();
         Priority sender = senderOf(envelope);
         boolean refusable = sender != null && QueueAdmission.isRefusable(stanza, sender);
-        if (!endpoint.reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
+        if (!endpoint.congestion().reserve(stanza, sender != null && refusable ? sender : Priority.RESERVED)) {
             if (refusable) {
                 refuse(endpoint, envelope);
             } else {
@@ -123,14 +123,17 @@ public final class StanzaDispatcher {
             }
             return true;
         }
-        Endpoint paused = envelope.source() instanceof Endpoint local && endpoint.isBacklogged() ? local : null;
+        Endpoint paused = envelope.source() instanceof Endpoint local
+                        && endpoint.congestion().isBacklogged()
+                ? local
+                : null;
         Object holder = paused == null ? envelope : new Object();
         if (paused != null) {
             paused.pauseReading(holder);
         }
         try {
             endpoint.loop().execute(() -> {
-                endpoint.unreserve(stanza);
+                endpoint.congestion().unreserve(stanza);
                 if (paused != null) {
                     paused.resumeReading(holder);
                 }
@@ -138,7 +141,7 @@ public final class StanzaDispatcher {
             });
             return true;
         } catch (RejectedExecutionException stopped) {
-            endpoint.unreserve(stanza);
+            endpoint.congestion().unreserve(stanza);
             return false;
         }
     }
@@ -196,7 +199,8 @@ public final class StanzaDispatcher {
                 : endpoint.deliver(
                         stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
-            // The recipient believes the sender to be available, so it gets the departure without the sender's content.
+            // The recipient considers the sender available, so it gets unavailable presence without the sender's
+            // content.
             delivery = endpoint.deliver(
                     Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
                     envelope.source(),
@@ -247,7 +251,7 @@ public final class StanzaDispatcher {
             return;
         }
         Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());
-        if (moved == null || !to(moved, recipient, envelope.nextHop())) {
+        if (moved == null || !deliverTo(moved, recipient, envelope.nextHop())) {
             endpointEnded(endpoint, recipient, envelope);
         }
     }

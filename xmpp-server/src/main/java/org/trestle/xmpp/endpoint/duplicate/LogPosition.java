@@ -1,4 +1,4 @@
-package org.trestle.xmpp.endpoint;
+package org.trestle.xmpp.endpoint.duplicate;
 
 /**
  * The position of a stanza that every node derives from the replicated log.

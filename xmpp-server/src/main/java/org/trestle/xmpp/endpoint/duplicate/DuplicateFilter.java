@@ -1,4 +1,4 @@
-package org.trestle.xmpp.endpoint;
+package org.trestle.xmpp.endpoint.duplicate;
 
 import io.netty.buffer.ByteBuf;
 import java.util.Iterator;

@@ -1,4 +1,4 @@
-package org.trestle.xmpp.endpoint;
+package org.trestle.xmpp.endpoint.duplicate;
 
 /**
  * Identifies a stanza across a failover, so that the node which continues a session does not deliver it twice. A routed

@@ -1,4 +1,4 @@
-package org.trestle.xmpp.endpoint;
+package org.trestle.xmpp.endpoint.duplicate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
