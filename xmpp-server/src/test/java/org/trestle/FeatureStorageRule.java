@@ -15,7 +15,7 @@ import java.util.Set;
  * changing its protocol code. A storage class is named {@code *Store}, or is in one of the {@link #STORAGE_PACKAGES}. Further classes
  * are listed by name; the lists are meant to shrink.
  */
-final class FeatureStorageRule {
+public final class FeatureStorageRule {
     private static final String FEATURES = "org.trestle.xmpp.feature.";
 
     private static final Set<String> TABLE_TYPES =
@@ -76,7 +76,7 @@ final class FeatureStorageRule {
 
     private FeatureStorageRule() {}
 
-    static ArchRule tablesOnlyInStorageClasses() {
+    public static ArchRule tablesOnlyInStorageClasses() {
         return classes()
                 .that()
                 .resideInAPackage(FEATURES + ".")
