@@ -129,7 +129,7 @@
       <includes>
         <include>org.trestle:*</include>
       </includes>
-      <!-- Sample bridges and load generators are for those who have the source. -->
+      <!-- Simulated bridges and load generators are for those who have the source. -->
       <excludes>
         <exclude>org.trestle:deploy</exclude>
       </excludes>

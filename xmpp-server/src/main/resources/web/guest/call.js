@@ -1,322 +1,411 @@
-// A call: tracks the participants that the call bridge announces, with one session for each (docs/reference/call-bridges.md).
-import {Client} from './client.js';
-import {JINGLE} from './jingle.js';
-import {Peer} from './peer.js';
+// A call: joins it, tracks the participants that the call bridge announces, and recovers from failures by rejoining. The media
+// belongs to a module from media-modes.js. The protocol is described in docs/reference/call-bridges.md.
+import {CALLS, JoinError, REFUSALS, requestTicket} from './admission.js';
+import {Chat} from './chat.js';
+import {MEDIA_MODES} from './media-modes.js';
 import {checkRelays, selectIceServers} from './relays.js';
-import {CLIENT, XmppError, withTimeout, STANZAS, xml} from './xmpp.js';
+import {CLIENT, XmppError, xml} from './xmpp.js';
 
-const CALLS = 'urn:trestle:calls:0';
 const NICK = 'http://jabber.org/protocol/nick';
 const PING = 'urn:xmpp:ping';
 const ROOM = 'http://jabber.org/protocol/muc';
 const SERVICES = 'urn:xmpp:extdisco:2';
-/** The timeout for reaching a participant, in milliseconds. */
-const LATE = 45_000;
-/** The interval between checks for stalled media, in milliseconds. */
-const LOOK = 100;
-/** The delays before a failed session is retried. The responder waits longer than the initiator. */
-const AGAIN = 1_000, AGAIN_LATER = 8_000;
+/** The interval between pings to the call bridge, and the time after which an unanswered ping suggests a failure. */
+const PING_MILLIS = 1_000;
+const JOIN_TIMEOUT_MILLIS = 5_000, RETRY_MILLIS = 400;
+/** How long the page tries to enter a call, and to return to one. */
+const ENTER_LIMIT_MILLIS = 30_000, REJOIN_LIMIT_MILLIS = 180_000;
+/** How long the tile of a participant stays after a rejoin, while that participant rejoins too. */
+const REJOIN_GRACE_MILLIS = 10_000;
+/** The call is given up if no participant has ever been reached for this long. */
+const MEDIA_TIMEOUT_MILLIS = 45_000;
+/** The refusals that a retry cannot overcome. */
+const FINAL = ['not-allowed', 'forbidden', 'gone', 'jid-malformed'];
 
-/** @typedef {import('./relays.js').Verdict} Verdict */
-/**
- * @typedef {object} Ticket the response of /api/join
- * @property {string} call the call's JID
- * @property {string} name
- * @property {string} user
- * @property {string} password
- * @property {string} case
- * @property {string[]} others the failover servers, with their ports
- */
 /**
  * @typedef {object} Person
  * @property {string} name
  * @property {boolean} audible
  * @property {string} shows `camera`, `screen` or `nothing`
- * @property {boolean} here false if the call reports a departure while media still arrives
- * @property {Peer | null} peer
+ * @property {boolean} owner
+ * @property {string} session changes when the participant rejoins
+ * @property {boolean} here false if the bridge does not list the participant, who may be rejoining
+ * @property {number} keepUntil the time until which a participant who is not listed is still shown
  */
 
-/**
- * Emits `change`, `away` and `back`. Emits `over` with a {@link Verdict} when the server or the call drops this client, or no
- * participant can be reached.
- */
+/** @param {Event} event */
+const elementOf = (event) => /** @type {CustomEvent<Element>} */ (event).detail;
+
+/** @param {Element} stanza */
+const conditionOf = (stanza) => stanza.getElementsByTagNameNS(CLIENT, 'error')[0]?.firstElementChild?.localName ?? '';
+
+/** Emits `change`, `away`, `back` and `muted`, and `over` with a {@link JoinError} when the call has ended for this participant. */
 export class Call extends EventTarget {
-  /** The participants by their JID in the call. @type {Map<string, Person>} */
+  /** The other participants by their JID in the call. @type {Map<string, Person>} */
   people = new Map();
-  #inside = false;
-  #reached = false;
-  /** When this client dropped out of the call, and the timer for rejoining. */
-  #outSince = 0;
-  #return = 0;
-  #parted = false;
-  /** The participants announced since the last join. @type {Set<string>} */
-  #named = new Set();
+  /** @type {import('./media-modes.js').CallMedia | null} */
+  media = null;
+  chat = new Chat(this);
+  owner = false;
+  locked = false;
+  #listeners = new AbortController();
   #timer = 0;
-  /** The result of the relay check. @type {Verdict | null} */
-  #verdict = null;
+  /** Counts the completed joins, so that late answers from an earlier stay are ignored. */
+  #stay = 0;
+  #inside = false;
+  #connected = true;
+  #recovering = false;
+  #pingPending = false;
+  /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
+  #receipt = '';
+  /** The join in flight, with the participants announced so far. @type {{named: Set<string>, finish: (failure?: Error) => void} | null} */
+  #joining = null;
+  /** Since when other participants have been present, as long as none has ever been reached. */
+  #unreachedSince = 0;
+  #reached = false;
 
   /**
-   * @param {Ticket} ticket
-   * @param {string} name the local display name
-   * @param {import('./devices.js').Devices} own
-   * @param {RTCIceTransportPolicy} policy
+   * @param {import('./client.js').Client} client a client that has logged in
+   * @param {import('./admission.js').Admission} admission
+   * @param {{name: string, own: import('./devices.js').Devices, policy: RTCIceTransportPolicy}} participant
    */
-  constructor(ticket, name, own, policy) {
+  constructor(client, admission, {name, own, policy}) {
     super();
-    this.ticket = ticket;
+    const {signal} = this.#listeners;
+    this.client = client;
+    this.admission = admission;
     this.name = name;
     this.own = own;
-    this.place = `${ticket.call}/${ticket.user.split('@')[0]}`;
-    this.client = new Client([location.host, ...ticket.others], ticket.user, ticket.password);
-    this.way = {client: this.client, network: /** @type {RTCConfiguration} */ ({iceTransportPolicy: policy}),
-      track: (/** @type {string} */ kind) => own.track(kind), refresh: () => this.#refresh()};
-    /** @param {(element: Element) => void} take */
-    const taking = (take) => (/** @type {Event} */ event) => take(/** @type {CustomEvent<Element>} */ (event).detail);
-    this.client.addEventListener('presence', taking((presence) => this.#presence(presence)));
-    this.client.addEventListener('iq', taking((iq) => this.#asked(iq)));
-    this.client.addEventListener('away', () => this.#tell('away'));
-    this.client.addEventListener('over', () => this.#over('login'));
-    this.client.addEventListener('anew', () => this.#enter());
-    this.client.addEventListener('back', () => {
-      this.#tell('back');
-      this.#refresh(); // The new server then pushes later changes.
-      this.#reachAll();
-    });
-    own.addEventListener('audio', this.#changed);
-    own.addEventListener('video', this.#changed);
+    /** @type {RTCConfiguration} */
+    this.network = {iceTransportPolicy: policy};
+    client.addEventListener('presence', (event) => this.#presence(elementOf(event)), {signal});
+    client.addEventListener('message', (event) => this.#message(elementOf(event)), {signal});
+    client.addEventListener('iq', (event) => this.#request(elementOf(event)), {signal});
+    client.addEventListener('over', () => this.#end(new JoinError('login')), {signal});
+    client.addEventListener('away', () => this.#connection(false), {signal});
+    client.addEventListener('anew', () => {
+      this.#connected = true;
+      this.rejoin();
+    }, {signal});
+    client.addEventListener('back', () => {
+      this.#connection(true);
+      this.#refreshRelays(); // The new server then pushes later changes.
+      this.media?.resumed();
+    }, {signal});
+    for (const kind of ['audio', 'video']) {
+      own.addEventListener(kind, () => {
+        if (this.#inside) this.#announce();
+        this.media?.trackChanged(kind);
+      }, {signal});
+    }
   }
 
-  /** Logs in, fetches the relays and joins the call. */
+  /** Whether the packaged bridge hosts the call. A third-party bridge has no tickets, chat or moderation. */
+  get isSpace() {
+    return Boolean(this.admission.ticket);
+  }
+
+  get #ownJid() {
+    return `${this.admission.call}/${this.admission.nickname}`;
+  }
+
+  /** Joins the call. Rejects with a {@link JoinError}. */
   async enter() {
-    await this.client.start();
-    this.#timer = setInterval(() => { for (const {peer} of this.people.values()) peer?.watch(); }, LOOK);
-    const inside = new Promise((done, failed) => {
-      this.addEventListener('back', done, {once: true});
-      this.addEventListener('over', failed, {once: true});
-    });
-    await this.#enter();
-    await withTimeout(inside).catch(() => { throw new XmppError('bridge'); });
-    checkRelays(this.way.network.iceServers ?? []).then((verdict) => {
-      this.#verdict = verdict;
-      if (verdict) this.#stuck();
+    await this.#recover(ENTER_LIMIT_MILLIS, true);
+    if (this.#listeners.signal.aborted) return;
+    this.#timer = setInterval(() => this.#tick(), PING_MILLIS);
+    checkRelays(this.network.iceServers ?? []).then((verdict) => {
+      if (verdict && !this.#reached) this.#end(new JoinError(verdict.cause, verdict.code));
     });
   }
 
-  async #enter() {
+  /** Discards the media connections and joins again, on whichever bridge hosts the call now. This is the one recovery operation. */
+  rejoin() {
     this.#inside = false;
-    this.#named.clear();
-    await this.#refresh();
-    this.#show();
+    this.#emit('away');
+    this.#rejoinIfMoved();
   }
 
-  get #server() {
-    return this.ticket.user.split('@')[1];
+  /** Asks the server where the call is, and rejoins if this participant is not in the call there. */
+  #rejoinIfMoved() {
+    if (!this.#recovering) this.#recover(REJOIN_LIMIT_MILLIS, false).catch((failure) => this.#end(failure));
   }
 
-  /** Fetches the available relays. */
-  async #refresh() {
-    const answer = await this.client.ask('get', this.#server, xml('services', SERVICES)).catch(() => null);
-    if (answer) this.way.network.iceServers = selectIceServers(answer);
+  /**
+   * @param {number} limitMillis
+   * @param {boolean} hasTicket whether the admission is still unused
+   */
+  async #recover(limitMillis, hasTicket) {
+    const deadline = performance.now() + limitMillis;
+    this.#recovering = true;
+    try {
+      for (let fresh = hasTicket; !this.#listeners.signal.aborted; fresh = false) {
+        try {
+          if (!fresh && !await this.#renew()) return;
+          await this.#refreshRelays();
+          await this.#join(!fresh);
+          if (this.#inside) return;
+        } catch (failure) {
+          if (failure instanceof JoinError) throw failure;
+          if (failure instanceof XmppError && FINAL.includes(failure.condition)) throw new JoinError(REFUSALS[failure.condition]);
+          // Media between participants may still flow, so the page keeps trying for as long as it does.
+          if (performance.now() > deadline && ![...this.people.keys()].some((jid) => this.#hasMedia(jid))) {
+            throw new JoinError(hasTicket ? 'bridge' : 'service');
+          }
+          await new Promise((done) => setTimeout(done, RETRY_MILLIS));
+        }
+      }
+    } finally {
+      this.#recovering = false;
+    }
+  }
+
+  /** Obtains a new ticket. Returns false if it is not needed, because the bridge was only slow. */
+  async #renew() {
+    if (!this.isSpace) return true;
+    const next = await requestTicket(this.client, {ticket: this.#receipt || this.admission.ticket}).catch((failure) => {
+      const condition = failure instanceof XmppError ? failure.condition : '';
+      if (condition === 'not-authorized') throw new JoinError('bridge');
+      throw condition === 'resource-constraint' && !this.#receipt ? new JoinError('full') : failure;
+    });
+    if (this.#inside && next.instance === this.admission.instance) return false;
+    this.#inside = false;
+    // A call that has moved has another JID. Its participants keep their nicknames, and so their tiles.
+    const people = [...this.people];
+    this.people.clear();
+    for (const [jid, person] of people) this.people.set(`${next.call}/${jid.split('/')[1]}`, person);
+    this.admission = next;
+    return true;
+  }
+
+  /**
+   * Sends the join presence and waits for the bridge's answer.
+   * @param {boolean} again
+   * @returns {Promise<void>}
+   */
+  #join(again) {
+    // A third-party bridge lists the participants only to a new occupant.
+    if (again && !this.isSpace) this.#sendUnavailable();
+    return new Promise((done, failed) => {
+      const timeout = setTimeout(() => finish(new Error('the call bridge did not answer')), JOIN_TIMEOUT_MILLIS);
+      /** @param {Error} [failure] */
+      const finish = (failure) => {
+        clearTimeout(timeout);
+        this.#joining = null;
+        if (failure) failed(failure);
+        else done();
+      };
+      this.#joining = {named: new Set(), finish};
+      this.#announce(this.admission.ticket);
+    });
+  }
+
+  /**
+   * Completes a join. The connections of the previous stay are discarded only here, so they work for as long as possible.
+   * @param {Element | undefined} joined absent on a third-party bridge
+   */
+  #entered(joined) {
+    const named = this.#joining?.named;
+    for (const [jid, person] of this.people) {
+      if (named && !named.has(jid)) Object.assign(person, {here: false, keepUntil: performance.now() + REJOIN_GRACE_MILLIS});
+    }
+    this.#stay++;
+    this.#inside = true;
+    this.#pingPending = false;
+    this.#receipt = joined?.getAttribute('receipt') ?? '';
+    this.locked = joined?.getAttribute('locked') === 'true';
+    const createMedia = MEDIA_MODES[joined?.getAttribute('mode') ?? 'mesh'];
+    if (!createMedia) return this.#fail(new JoinError('bridge'));
+    const {client, people, own, network} = this, stay = this.#stay;
+    this.media?.close();
+    this.media = createMedia({client, people, own, network, callJid: this.admission.call, ownJid: this.#ownJid,
+      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), rejoin: () => stay === this.#stay && this.rejoin()});
+    this.#joining?.finish();
+    this.chat.resend();
+    this.#emit('back');
+    this.#changed();
   }
 
   leave() {
-    this.#inside = false;
-    this.own.removeEventListener('audio', this.#changed);
-    this.own.removeEventListener('video', this.#changed);
-    for (const person of this.people.values()) person.peer?.terminate();
-    this.people.clear();
-    clearTimeout(this.#return);
+    if (this.#listeners.signal.aborted) return;
+    this.#listeners.abort();
     clearInterval(this.#timer);
-    this.#part();
+    this.#inside = false;
+    this.media?.close();
+    this.people.clear();
+    this.#sendUnavailable();
     this.client.close();
   }
 
-  /** Sends presence with the local media state. */
-  #show() {
-    this.client.send(xml('presence', CLIENT, {to: this.place}, xml('x', ROOM), xml('nick', NICK, {}, this.name),
-      xml('media', CALLS, {audio: this.own.isOn('audio') ? 'on' : 'off', video: this.own.shows})));
-  }
-
-  #changed = (/** @type {Event} */ {type}) => {
-    this.#show();
-    for (const {peer} of this.people.values()) peer?.replace(type);
-    this.#share();
-  };
-
-  /** Scales video down as the call grows, except for a shared screen, which must stay legible. */
-  #share() {
-    const count = this.people.size;
-    for (const {peer} of this.people.values()) peer?.limit(count, this.own.shows !== 'screen' && count > 2 ? 2 : 1);
-  }
-
-  /** @param {string} what */
-  #tell(what) {
-    this.dispatchEvent(new Event(what));
+  /**
+   * Asks the bridge to moderate; only the owner may.
+   * @param {'mute' | 'remove' | 'lock' | 'unlock'} action
+   * @param {string} [jid] the participant to mute or remove
+   */
+  moderate(action, jid) {
+    return this.client.ask('set', this.admission.call, xml('moderate', CALLS, {action, nickname: jid?.split('/')[1]}));
   }
 
   /**
-   * @param {Verdict['cause']} cause
-   * @param {number} code
+   * Sends presence with the local media state.
+   * @param {string} [ticket]
    */
-  #over(cause, code = 0) {
-    this.dispatchEvent(new CustomEvent('over', {detail: {cause, code}}));
+  #announce(ticket) {
+    this.client.send(xml('presence', CLIENT, {to: this.#ownJid}, xml('x', ROOM), xml('nick', NICK, {}, this.name),
+      xml('media', CALLS, {audio: this.own.isOn('audio') ? 'on' : 'off', video: this.own.shows}), ticket ? xml('ticket', CALLS, {}, ticket) : ''));
+  }
+
+  #sendUnavailable() {
+    this.client.send(xml('presence', CLIENT, {to: this.#ownJid, type: 'unavailable'}));
+  }
+
+  async #refreshRelays() {
+    const answer = await this.client.ask('get', this.client.domain, xml('services', SERVICES)).catch(() => null);
+    if (answer) this.network.iceServers = selectIceServers(answer);
+  }
+
+  #tick() {
+    if ([...this.people.values()].some(({here}) => !here)) this.#changed();
+    this.#unreachedSince = this.people.size && !this.#reached ? this.#unreachedSince || performance.now() : 0;
+    if (this.#unreachedSince && performance.now() - this.#unreachedSince > MEDIA_TIMEOUT_MILLIS) {
+      this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
+    }
+    if (!this.isSpace || !this.#inside || !this.#connected) return;
+    if (this.#pingPending) this.#rejoinIfMoved();
+    const stay = this.#stay;
+    this.#pingPending = true;
+    this.client.ask('get', this.admission.call, xml('ping', PING)).then(() => { this.#pingPending = false; }, (failure) => {
+      // A bridge that has restarted does not know its participants (XEP-0410).
+      if (stay === this.#stay && this.#inside && failure instanceof XmppError && failure.condition === 'not-acceptable') this.rejoin();
+    });
+  }
+
+  /** @param {string} jid */
+  #hasMedia(jid) {
+    return ['connected', 'disconnected'].includes(this.media?.remote(jid)?.state ?? '');
+  }
+
+  /** Drops the participants who are gone. One whose media still arrives has only lost a server, and is kept. */
+  #changed() {
+    for (const [jid, {here, keepUntil}] of this.people) {
+      this.#reached ||= this.#hasMedia(jid);
+      if (!here && !this.#hasMedia(jid) && performance.now() >= keepUntil) this.#drop(jid);
+    }
+    this.#emit('change');
+  }
+
+  /** @param {string} jid */
+  #drop(jid) {
+    this.people.delete(jid);
+    this.media?.participantLeft(jid);
   }
 
   /** @param {Element} presence */
   #presence(presence) {
     const from = presence.getAttribute('from') ?? '', type = presence.getAttribute('type');
-    if (!from.startsWith(`${this.ticket.call}/`)) return;
-    if (from === this.place) return type ? this.#out(presence) : this.#entered();
-    if (type) return this.#gone(from);
-    const person = this.people.get(from) ?? {name: '', audible: true, shows: 'camera', here: true, peer: null};
-    const media = presence.getElementsByTagNameNS(CALLS, 'media')[0];
-    person.name = presence.getElementsByTagNameNS(NICK, 'nick')[0]?.textContent?.trim().slice(0, 80) || '?';
-    person.audible = media?.getAttribute('audio') !== 'off';
-    person.shows = media?.getAttribute('video') ?? 'camera';
-    person.here = true;
-    this.people.set(from, person);
-    this.#named.add(from);
-    this.#tell('change');
+    if (!from.startsWith(`${this.admission.call}/`)) return;
+    // The bridge adds this element. A departure without it comes from a server that has lost the bridge.
+    const deliberate = presence.getElementsByTagNameNS(`${ROOM}#user`, 'x').length > 0;
+    if (from === this.#ownJid) return this.#ownPresence(presence, deliberate);
+    const known = this.people.get(from);
+    if (!type) {
+      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0], stay = presence.getElementsByTagNameNS(CALLS, 'participant')[0];
+      this.people.set(from, {
+        name: presence.getElementsByTagNameNS(NICK, 'nick')[0]?.textContent?.trim().slice(0, 80) || '?',
+        audible: media?.getAttribute('audio') !== 'off', shows: media?.getAttribute('video') ?? 'camera',
+        owner: this.isSpace && stay?.getAttribute('owner') === 'true', session: stay?.getAttribute('session') ?? '', here: true, keepUntil: 0});
+      this.#joining?.named.add(from);
+      if (this.#inside) this.media?.participantChanged(from);
+    } else if (deliberate) {
+      this.#drop(from);
+    } else if (known) {
+      Object.assign(known, {here: false, keepUntil: this.isSpace ? performance.now() + REJOIN_GRACE_MILLIS : 0});
+    }
+    this.#changed();
   }
 
   /**
-   * Handles dropping out of the call. Unless the call itself removed this client, the bridge has lost its server, so the join is
-   * retried.
    * @param {Element} presence
+   * @param {boolean} deliberate
    */
-  #out(presence) {
-    if (this.#parted && presence.getAttribute('type') === 'unavailable') return; // This echoes the client's own leave.
-    const meant = presence.getElementsByTagNameNS(`${ROOM}#user`, 'x').length + presence.getElementsByTagNameNS(STANZAS, 'registration-required').length;
-    this.#inside = false;
-    this.#outSince ||= performance.now();
-    if (meant || performance.now() - this.#outSince > LATE) return this.#over('bridge');
-    clearTimeout(this.#return);
-    this.#return = setTimeout(() => {
-      this.#part(); // A bridge lists the participants only to a new occupant.
-      this.#parted = true;
-      this.#enter();
-    }, AGAIN);
-  }
-
-  #part() {
-    this.client.send(xml('presence', CLIENT, {to: this.place, type: 'unavailable'}));
-  }
-
-  /** Completes the join. The call sends the client's own presence last. */
-  #entered() {
-    if (this.#inside) return;
-    this.#inside = true;
-    this.#outSince = 0;
-    this.#parted = false;
-    for (const jid of [...this.people.keys()]) if (!this.#named.has(jid)) this.#gone(jid);
-    this.#tell('back');
-    // The newcomer initiates the sessions.
-    this.#reachAll();
-    if (this.#verdict) this.#stuck(); // The relay check may have failed while disconnected.
-  }
-
-  /** Starts a session with each participant who has no live or pending one. */
-  #reachAll() {
-    for (const [jid, {here, peer}] of this.people) if (here && (!peer || ['failed', 'closed'].includes(peer.state))) this.#reach(jid);
-  }
-
-  /** @param {string} jid */
-  #reach(jid) {
-    this.#with(jid, crypto.randomUUID(), true).call();
-    setTimeout(() => this.#stuck(), LATE);
-  }
-
-  /**
-   * Handles a departure. A participant whose media still arrives has only lost a server and is kept.
-   * @param {string} jid
-   */
-  #gone(jid) {
-    const person = this.people.get(jid);
-    if (!person) return;
-    person.here = false;
-    if (!person.peer?.lives) {
-      person.peer?.close();
-      this.people.delete(jid);
+  #ownPresence(presence, deliberate) {
+    const type = presence.getAttribute('type'), condition = conditionOf(presence);
+    if (!type) {
+      const joined = presence.getElementsByTagNameNS(CALLS, 'joined')[0];
+      this.owner = this.isSpace && presence.getElementsByTagNameNS(CALLS, 'participant')[0]?.getAttribute('owner') === 'true';
+      if (this.isSpace ? !joined : this.#inside) return;
+      this.#entered(joined);
+      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0];
+      // A device may have changed while the join was in flight.
+      if (media?.getAttribute('video') !== this.own.shows || (media.getAttribute('audio') === 'on') !== this.own.isOn('audio')) this.#announce();
+    } else if (presence.querySelector('status[code="307"]')) {
+      this.#fail(new JoinError('removed'));
+    } else if (type === 'unavailable') {
+      if (this.#inside && deliberate && !this.isSpace) this.#end(new JoinError('bridge'));
+      else if (this.#inside) this.rejoin();
+    } else if (!this.isSpace && condition === 'registration-required') {
+      this.#fail(new JoinError('bridge'));
+    } else if (this.#joining) {
+      const full = condition === 'resource-constraint' && !this.#receipt;
+      this.#joining.finish(full ? new JoinError('full') : new XmppError(condition));
+    } else if (condition === 'policy-violation') {
+      setTimeout(() => this.#inside && this.#announce(), PING_MILLIS);
+    } else if (this.#inside) {
+      this.rejoin();
     }
-    this.#tell('change');
   }
 
-  /**
-   * Creates a session with a participant, replacing any previous one.
-   * @param {string} jid
-   * @param {string} sid
-   * @param {boolean} initiates
-   */
-  #with(jid, sid, initiates) {
-    const person = /** @type {Person} */ (this.people.get(jid));
-    person.peer?.close();
-    const peer = new Peer(this.way, jid, sid, initiates);
-    person.peer = peer;
-    peer.addEventListener('change', () => this.#follow(jid, person, peer));
-    return peer;
-  }
-
-  /**
-   * @param {string} jid
-   * @param {Person} person
-   * @param {Peer} peer
-   */
-  #follow(jid, person, peer) {
-    if (person.peer !== peer) return;
-    if (peer.state === 'connected') {
-      this.#reached = true;
-      this.#share();
-    } else if (peer.missing || (!person.here && peer.state !== 'connecting' && !peer.lives)) {
-      return this.#gone(jid);
-    } else if (peer.state === 'failed') {
-      this.#again(jid, peer, peer.initiates ? AGAIN : AGAIN_LATER);
+  /** @param {Element} message */
+  #message(message) {
+    const from = message.getAttribute('from') ?? '', notice = message.firstElementChild;
+    if (!this.isSpace || from.split('/')[0] !== this.admission.call) return;
+    if (message.getAttribute('type') !== 'headline') return this.chat.receive(message);
+    if (from !== this.admission.call || !notice) return;
+    const name = notice.namespaceURI === CALLS ? notice.localName : '';
+    if (name === 'rejoin') {
+      this.rejoin();
+    } else if (name === 'locked') {
+      this.locked = notice.getAttribute('value') === 'true';
+      this.#changed();
+    } else if (name === 'muted') {
+      if (this.own.isOn('audio')) this.own.turn('audio');
+      this.#emit('muted');
+    } else {
+      this.media?.handleNotice(notice);
     }
-    this.#tell('change');
-  }
-
-  /**
-   * Retries the session with a participant who is still listed. This also detects participants who have left.
-   * @param {string} jid
-   * @param {Peer} peer the ended session
-   * @param {number} pause in milliseconds
-   */
-  #again(jid, peer, pause) {
-    setTimeout(() => {
-      const person = this.people.get(jid);
-      if (person?.peer === peer && person.here && this.#inside) this.#reach(jid);
-    }, pause);
-  }
-
-  /** Ends the call if no participant was ever reached, with the relay check's cause if there is one. */
-  #stuck() {
-    if (!this.#inside || this.#reached || (!this.people.size && !this.#verdict)) return;
-    this.#over(this.#verdict?.cause ?? (this.way.network.iceServers?.length ? 'media' : 'network'), this.#verdict?.code);
   }
 
   /** @param {Element} iq */
-  #asked(iq) {
-    const from = iq.getAttribute('from') ?? '', jingle = iq.firstElementChild;
-    const person = this.people.get(from);
-    if (jingle?.namespaceURI === PING) return this.client.answer(iq);
-    if (jingle?.namespaceURI === SERVICES && from === this.#server) {
+  #request(iq) {
+    const from = iq.getAttribute('from') ?? '', namespace = iq.firstElementChild?.namespaceURI;
+    if (namespace === PING) return this.client.answer(iq);
+    if (namespace === SERVICES && from === this.client.domain) {
       this.client.answer(iq);
-      return this.#refresh();
+      this.#refreshRelays();
+    } else if (from.split('/')[0] !== this.admission.call || !this.media?.handleRequest(iq)) {
+      this.client.answer(iq, 'service-unavailable');
     }
-    if (jingle?.namespaceURI !== JINGLE || !person) return this.client.answer(iq, 'service-unavailable');
-    const sid = jingle.getAttribute('sid') ?? '', action = jingle.getAttribute('action');
-    if (action === 'session-initiate') {
-      const ours = person.peer;
-      // Both sides initiated at once (XEP-0166 7.2.16); the lower JID wins.
-      if (ours?.initiates && ['new', 'connecting'].includes(ours.state) && this.place < from) return this.client.answer(iq, 'conflict');
-      this.#with(from, sid, false);
-    }
-    if (person.peer?.sid !== sid) return this.client.answer(iq, 'item-not-found');
-    this.client.answer(iq);
-    if (action !== 'session-terminate') return person.peer.take(jingle);
-    person.peer.close();
-    // The call usually reports the departure at about the same time.
-    if (person.here) this.#again(from, person.peer, AGAIN_LATER);
-    else this.people.delete(from);
-    this.#tell('change');
+  }
+
+  /** @param {boolean} connected whether the XMPP session has a connection */
+  #connection(connected) {
+    this.#connected = connected;
+    this.#emit(connected && this.#inside ? 'back' : 'away');
+  }
+
+  /** @param {JoinError} failure ends the join in flight, or else the call */
+  #fail(failure) {
+    if (this.#joining) this.#joining.finish(failure);
+    else this.#end(failure);
+  }
+
+  /** @param {unknown} failure */
+  #end(failure) {
+    if (!this.#listeners.signal.aborted) this.dispatchEvent(new CustomEvent('over', {detail: failure}));
+  }
+
+  /** @param {string} type */
+  #emit(type) {
+    this.dispatchEvent(new Event(type));
   }
 }

@@ -16,7 +16,7 @@ const ELSEWHERE = ['temporary-auth-failure', 'system-shutdown', 'see-other-host'
   'connection-timeout', 'internal-server-error', 'aborted'];
 
 /**
- * Emits `presence` and `iq` with an element, `away` on disconnect, `back` on resumption, `anew` when a new session replaces the old
+ * Emits `presence`, `message` and `iq` with an element, `away` on disconnect, `back` on resumption, `anew` when a new session replaces the old
  * one, and `over` when reconnecting has failed.
  */
 export class Client extends EventTarget {
@@ -49,6 +49,7 @@ export class Client extends EventTarget {
     this.hosts = hosts;
     this.user = user;
     this.password = password;
+    this.domain = user.split('@')[1].toLowerCase();
   }
 
   /** Logs in to the first server that accepts the login. */

@@ -15,10 +15,21 @@ const ICONS = /** @type {Record<string, string>} */ ({
   'video-off': 'M8 6h7.5v7M15.5 18h-13V6H4M15.5 10.5 21.5 7v10l-3-1.7M3.5 3l16 18',
   screen: 'M2.5 4.5h19v12h-19zM8 20h8M12 13.5v-6M9.5 9.500 12 7l2.500 2.500',
   choose: 'M4 7h9M17 7h3M4 17h3M11 17h9M17 7a2 2 0 1 1-4 0 2 2 0 0 1 4 0M11 17a2 2 0 1 1-4 0 2 2 0 0 1 4 0',
+  people: 'M12.5 8a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0M2.5 20a6.5 6.5 0 0 1 13 0M16 4.7a3.5 3.5 0 0 1 0 6.6M18 14.5a6.5 6.5 0 0 1 3.5 5.5',
+  chat: 'M4 4.5h16v12H9.5L5.5 20v-3.5H4z',
+  lock: 'M5.5 10.5h13V20h-13zM8.5 10.5V7.5a3.5 3.5 0 0 1 7 0v3',
+  send: 'M12 19V5M6 11l6-6 6 6',
+  close: 'M6 6l12 12M18 6 6 18',
   leave: 'M10 4H5.5A1.5 1.5 0 0 0 4 5.5v13A1.5 1.5 0 0 0 5.5 20H10M14.5 8l4.5 4-4.5 4M9 12h10'});
 
 /** @param {string} name */
 export const icon = (name) => svg('svg', {class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true'}, svg('path', {d: ICONS[name]}));
+
+/**
+ * Returns the initials that stand for a participant without video.
+ * @param {string} name
+ */
+export const initials = (name) => name.split(/\s+/).flatMap((word) => word.match(/[\p{L}\p{N}]/u) ?? []).slice(0, 2).join('');
 
 /**
  * Creates a button for the control bar.

@@ -1,32 +1,34 @@
-// The guest page at /join or /join/<call ID>. "?relay" forces all media through the relays.
+// The guest page at /join or /join/<call ID>. "?secret=" makes it a join link, and "?relay" forces all media through the relays.
 import {showJoinForm} from './join-form.js';
 import {Devices} from './devices.js';
 import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {brand, copy} from '../shared/components.js';
-import {t, loadTexts} from '../shared/i18n.js';
+import {hasText, t, loadTexts} from '../shared/i18n.js';
 
 /**
  * @typedef {import('./join-form.js').JoinFormValues} JoinFormValues
- * @typedef {import('./call.js').Call} Call
- * @typedef {import('./call-view.js').CallView} CallView
+ * @typedef {import('./join-form.js').JoinPolicy} JoinPolicy
  */
 
 const page = byId('page');
+const query = new URLSearchParams(location.search);
 /** Relay-only mode hides the guest's address from other participants, and is used by tests. */
-const policy = new URLSearchParams(location.search).has('relay') ? 'relay' : 'all';
-/** The failure causes shown to guests. Each has a title and an explanation. */
-const CAUSES = ['call', 'full', 'too-often', 'service', 'network', 'relay', 'login', 'bridge', 'media'];
+const transportPolicy = query.has('relay') ? 'relay' : 'all';
+/** The causes that only the browser knows, and that it reports to the server's log. */
+const REPORTED = ['network', 'relay', 'login', 'bridge', 'media'];
 /** The causes that another network might avoid. */
 const OF_NETWORK = ['network', 'login', 'media'];
+/** The causes that are corrected in the form, or after which a retry would be wrong. */
+const NO_RETRY = ['call', 'link', 'sign-in', 'name', 'removed', 'ended'];
 
 const own = new Devices();
 /** @type {JoinFormValues} */
-let typed = {id: callOf(location.pathname), name: '', passcode: ''};
-/** @type {Call | null} */
+let typed = {id: callOf(location.pathname), secret: query.get('secret') ?? '', name: '', passcode: '', signIn: false, user: '', password: ''};
+/** @type {import('./call.js').Call | null} */
 let call = null;
 
 /** Loads the call modules, which are prefetched while the guest types. */
-const parts = () => Promise.all([import('./call.js'), import('./call-view.js'), import('./xmpp.js')]);
+const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js')]);
 
 /** @param {string} path */
 function callOf(path) {
@@ -37,16 +39,15 @@ function callOf(path) {
   }
 }
 
-/**
- * @param {string} path
- * @param {Record<string, string>} fields
- */
-const post = (path, fields) =>
-  fetch(path, {method: 'POST', headers: {'content-type': 'application/json'}, body: JSON.stringify(fields), keepalive: true}).catch(() => null);
+/** @returns {Promise<JoinPolicy>} */
+async function loadPolicy() {
+  const answer = await fetch('/api/join/policy').then((response) => response.json()).catch(() => null);
+  return answer?.success ? answer : {callIds: true, signIn: false, domain: '', others: []};
+}
 
-function before() {
-  showJoinForm(page, own, typed, (now) => {
-    typed = now;
+function showForm() {
+  showJoinForm(page, own, policy, typed, (values) => {
+    typed = values;
     join();
   });
 }
@@ -54,48 +55,60 @@ function before() {
 async function join() {
   fill(page, el('main', {class: 'call'}, el('span', {}), el('div', {class: 'middle', role: 'status'},
     el('h2', {}, t('join.connecting')), el('p', {}, t('join.connecting.why')))));
-  const answer = await post('/api/join', {call: typed.id, passcode: typed.passcode});
-  const ticket = await answer?.json().catch(() => null);
-  if (!ticket?.success) return failed(ticket?.cause ?? (answer?.status === 400 ? 'call' : 'service'), ticket?.case ?? '');
-  const [{Call}, {CallView}, {XmppError}] = await parts();
-  const now = new Call(ticket, typed.name, own, policy);
-  call = now;
-  /** @type {CallView | null} */
-  let stage = null;
-  /** @param {import('./relays.js').Verdict} why */
-  const stop = ({cause, code}) => {
-    if (call !== now) return; // The guest has already left.
+  const modules = await loadCallModules().catch(() => null);
+  if (!modules) return showFailure('service', '');
+  const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}] = modules;
+  const {id, passcode, secret, name, user, password} = typed;
+  /** @type {Record<string, string>} */
+  const credentials = secret ? {call: id, secret} : {call: id, passcode};
+  let caseNumber = '';
+  /** @type {import('./call-view.js').CallView | null} */
+  let view = null;
+  const leave = () => {
+    view?.close();
+    call?.leave();
     call = null;
-    stage?.close();
-    now.leave();
-    post('/api/join/trouble', {case: ticket.case, cause, ...(code ? {code: String(code)} : {})});
-    failed(cause, ticket.case);
+  };
+  /** @param {unknown} failure */
+  const stop = (failure) => {
+    if (!(failure instanceof JoinError)) console.error(failure);
+    const {reason, code} = failure instanceof JoinError ? failure : new JoinError('service');
+    leave();
+    if (caseNumber && REPORTED.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
+    const badLink = reason === 'call' && secret;
+    if (badLink) typed.secret = ''; // The form then asks for the call ID and the passcode.
+    showFailure(badLink ? 'link' : reason, ['removed', 'ended'].includes(reason) ? '' : caseNumber);
   };
   try {
-    await now.enter();
-  } catch (why) {
-    return stop({cause: why instanceof XmppError && why.condition === 'bridge' ? 'bridge' : 'login', code: 0});
+    const {client, admission} = typed.signIn
+      ? await admitUser(credentials, {user: user.includes('@') ? user : `${user}@${policy.domain}`, password, others: policy.others})
+      : await admitGuest(credentials, (number) => { caseNumber = number; });
+    const entering = new Call(client, admission, {name, own, policy: transportPolicy});
+    call = entering;
+    entering.addEventListener('over', (event) => stop(/** @type {CustomEvent} */ (event).detail));
+    await entering.enter();
+    if (call !== entering) return;
+    const invitation = `${location.origin}/join/${encodeURIComponent(id)}${secret ? `?secret=${encodeURIComponent(secret)}` : ''}`;
+    view = new CallView(page, entering, {invitation, leave: () => {
+      leave();
+      showForm();
+    }});
+  } catch (failure) {
+    stop(failure);
   }
-  stage = new CallView(page, now, {id: typed.id, leave: () => {
-    call = null;
-    stage?.close();
-    now.leave();
-    before();
-  }});
-  now.addEventListener('over', (event) => stop(/** @type {CustomEvent<import('./relays.js').Verdict>} */ (event).detail));
 }
 
 /**
  * @param {string} cause
  * @param {string} number the case number
  */
-function failed(cause, number) {
-  const why = CAUSES.includes(cause) ? cause : 'service';
+function showFailure(cause, number) {
+  const why = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(why);
   const title = el('h1', {tabindex: '-1'}, t(`join.not.${why}`));
   fill(page, el('header', {class: 'top'}, brand('/join')), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${why}.why`))),
-    el('div', {class: 'actions'}, el('button', {class: 'button main', type: 'button', onclick: join}, t('join.again')),
-      el('button', {class: 'button', type: 'button', onclick: before}, t('join.back')),
+    el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: join}, t('join.again')),
+      el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
       OF_NETWORK.includes(why) && el('a', {class: 'button', href: '/relay-check'}, t('check-network'))),
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
       el('button', {class: 'button little', type: 'button', onclick: () => copy(number)}, t('copy')))));
@@ -106,9 +119,9 @@ function failed(cause, number) {
 addEventListener('pagehide', () => call?.leave());
 addEventListener('pageshow', (event) => event.persisted && location.reload());
 
-await loadTexts('/guest');
-before();
+const [policy] = await Promise.all([loadPolicy(), loadTexts('/guest')]);
+showForm();
 afterPaint(() => {
   own.start(); // The guest can read the page while the browser asks for permission.
-  parts();
+  loadCallModules();
 });

@@ -1,19 +1,17 @@
 // The media connection to one other participant: a Jingle session (XEP-0166) between their JIDs in the call.
 import {candidate, candidates, JINGLE, applyIceRestart, toJingle, toSdp, transports} from './jingle.js';
-import {XmppError, xml} from './xmpp.js';
+import {xml} from './xmpp.js';
 
 const KINDS = ['audio', 'video'];
-/** The error conditions that mean that the participant has left. */
-const NOBODY = ['service-unavailable', 'recipient-unavailable', 'item-not-found', 'remote-server-timeout'];
 /** The total outgoing video bitrate in bits per second, which most uplinks can carry. */
-const UPWARDS = 3_000_000;
+const UPLINK_BITS_PER_SECOND = 3_000_000;
 /** Media that stalls for this many milliseconds triggers an ICE restart. Browsers take seconds to notice. */
-const STILL = 500;
+const STALL_MILLIS = 500;
 /** The minimum time between ICE restarts, in milliseconds. */
-const REST = 3_000;
+const RESTART_INTERVAL_MILLIS = 3_000;
 
 /**
- * @typedef {object} Way the signaling and media dependencies
+ * @typedef {object} PeerContext the signaling and media dependencies
  * @property {import('./client.js').Client} client
  * @property {RTCConfiguration} network
  * @property {(kind: string) => MediaStreamTrack | null} track returns a local track
@@ -25,44 +23,42 @@ export class Peer extends EventTarget {
   stream = new MediaStream();
   /** @type {RTCPeerConnectionState} */
   state = 'new';
-  /** Whether the session failed because the participant has left. */
-  missing = false;
   #work = Promise.resolve();
   /** @type {RTCIceCandidateInit[]} */
   #early = [];
   /** The timestamp of the last media packet, and when it was noticed. */
-  #came = {last: 0, seen: 0};
+  #lastPacket = {last: 0, seen: 0};
   /** The time of the last ICE restart. */
-  #renewedAt = -Infinity;
+  #restartedAt = -Infinity;
 
   /**
-   * @param {Way} way
+   * @param {PeerContext} context
    * @param {string} jid the participant's JID
    * @param {string} sid the session ID
    * @param {boolean} initiates whether this side is the initiator
    */
-  constructor(way, jid, sid, initiates) {
+  constructor(context, jid, sid, initiates) {
     super();
-    this.way = way;
+    this.context = context;
     this.jid = jid;
     this.sid = sid;
     this.initiates = initiates;
-    this.connection = new RTCPeerConnection({...way.network, bundlePolicy: 'max-bundle'});
+    this.connection = new RTCPeerConnection({...context.network, bundlePolicy: 'max-bundle'});
     this.connection.addEventListener('track', ({track}) => {
       this.stream.addTrack(track);
       this.dispatchEvent(new Event('change'));
     });
     this.connection.addEventListener('icecandidate', ({candidate: found}) => {
       // Jingle ICE-UDP has no TCP candidates, and browsers would not answer them.
-      if (found?.candidate && found.protocol === 'udp') this.#then(() => { this.#ask('transport-info', candidate(found)).catch(() => undefined); });
+      if (found?.candidate && found.protocol === 'udp') this.#enqueue(() => { this.#ask('transport-info', candidate(found)).catch(() => undefined); });
     });
-    this.connection.addEventListener('connectionstatechange', () => this.#is(this.connection.connectionState));
+    this.connection.addEventListener('connectionstatechange', () => this.#setState(this.connection.connectionState));
   }
 
   /** Initiates the session. */
   call() {
-    for (const kind of KINDS) this.connection.addTransceiver(this.way.track(kind) ?? kind, {direction: 'sendrecv'});
-    this.#then(async () => {
+    for (const kind of KINDS) this.connection.addTransceiver(this.context.track(kind) ?? kind, {direction: 'sendrecv'});
+    this.#enqueue(async () => {
       await this.connection.setLocalDescription();
       this.#ask('session-initiate', ...this.#description()).catch((why) => this.#failed(why));
     });
@@ -72,14 +68,14 @@ export class Peer extends EventTarget {
    * Handles a Jingle request from the peer.
    * @param {Element} jingle
    */
-  take(jingle) {
-    this.#then(async () => {
+  handle(jingle) {
+    this.#enqueue(async () => {
       const action = jingle.getAttribute('action');
       if (action === 'session-initiate') {
         await this.connection.setRemoteDescription({type: 'offer', sdp: toSdp(jingle, true)});
         for (const each of this.connection.getTransceivers()) {
           each.direction = 'sendrecv';
-          await each.sender.replaceTrack(this.way.track(each.receiver.track.kind));
+          await each.sender.replaceTrack(this.context.track(each.receiver.track.kind));
         }
         await this.connection.setLocalDescription();
         this.#ask('session-accept', ...this.#description()).catch((why) => this.#failed(why));
@@ -88,13 +84,13 @@ export class Peer extends EventTarget {
       } else if (action === 'transport-replace') {
         // Both sides restarted ICE at once; the initiator wins.
         if (this.initiates && this.connection.signalingState !== 'stable') return;
-        this.#renews();
+        this.#markRestart();
         await this.#refresh();
-        await this.connection.setRemoteDescription({type: 'offer', sdp: this.#renewed(jingle)});
+        await this.connection.setRemoteDescription({type: 'offer', sdp: this.#restartedSdp(jingle)});
         await this.connection.setLocalDescription();
         this.#ask('transport-accept', ...this.#transports()).catch(() => undefined); // The peer retries.
       } else if (action === 'transport-accept' && this.connection.signalingState === 'have-local-offer') {
-        await this.connection.setRemoteDescription({type: 'answer', sdp: this.#renewed(jingle)});
+        await this.connection.setRemoteDescription({type: 'answer', sdp: this.#restartedSdp(jingle)});
       }
       this.#early.push(...candidates(jingle));
       if (!this.connection.remoteDescription) return;
@@ -109,7 +105,7 @@ export class Peer extends EventTarget {
    */
   async replace(kind) {
     for (const each of this.connection.getTransceivers()) {
-      if (each.receiver.track.kind === kind) await each.sender.replaceTrack(this.way.track(kind));
+      if (each.receiver.track.kind === kind) await each.sender.replaceTrack(this.context.track(kind));
     }
   }
 
@@ -122,7 +118,7 @@ export class Peer extends EventTarget {
     const sender = this.connection.getSenders().find(({track}) => track?.kind === 'video');
     const how = sender?.getParameters();
     if (!sender || !how?.encodings?.length) return;
-    how.encodings[0].maxBitrate = Math.round(UPWARDS / people);
+    how.encodings[0].maxBitrate = Math.round(UPLINK_BITS_PER_SECOND / people);
     how.encodings[0].scaleResolutionDownBy = smaller;
     await sender.setParameters(how).catch(() => undefined); // The connection is closing.
   }
@@ -133,47 +129,42 @@ export class Peer extends EventTarget {
     return heard?.getSynchronizationSources()[0]?.audioLevel ?? 0;
   }
 
-  /** Whether media is flowing or may recover shortly. */
-  get lives() {
-    return ['connected', 'disconnected'].includes(this.state);
-  }
-
   /** Restarts ICE if media has stalled, since a relay may have failed. */
   watch() {
     const last = Math.max(0, ...this.connection.getReceivers().flatMap((each) => each.getSynchronizationSources()).map(({timestamp}) => timestamp));
     const now = performance.now();
-    if (last !== this.#came.last) this.#came = {last, seen: now};
-    else if (last && now - this.#came.seen > STILL && now - this.#renewedAt > REST) this.#renew();
+    if (last !== this.#lastPacket.last) this.#lastPacket = {last, seen: now};
+    else if (last && now - this.#lastPacket.seen > STALL_MILLIS && now - this.#restartedAt > RESTART_INTERVAL_MILLIS) this.#restartIce();
   }
 
   /** Performs an ICE restart. */
-  #renew() {
-    this.#renews();
-    this.#then(async () => {
+  #restartIce() {
+    this.#markRestart();
+    this.#enqueue(async () => {
       if (this.connection.signalingState !== 'stable') return;
       await this.#refresh();
       await this.connection.setLocalDescription(await this.connection.createOffer({iceRestart: true}));
-      this.#insist();
+      this.#repeatOffer();
     });
   }
 
   /** Suppresses further restarts until media arrives, since the peer may have turned off all of its devices. */
-  #renews() {
-    this.#came.seen = Infinity;
-    this.#renewedAt = performance.now();
+  #markRestart() {
+    this.#lastPacket.seen = Infinity;
+    this.#restartedAt = performance.now();
   }
 
   /** Repeats the offer until it is answered, because the call bridge may have lost its server too. */
-  async #insist() {
+  async #repeatOffer() {
     while (this.state !== 'closed' && this.connection.signalingState === 'have-local-offer') {
       this.#ask('transport-replace', ...this.#transports()).catch(() => undefined);
-      await new Promise((done) => setTimeout(done, STILL));
+      await new Promise((done) => setTimeout(done, STALL_MILLIS));
     }
   }
 
   /** Terminates the session explicitly, so that the peer does not wait for a timeout. */
   terminate() {
-    this.way.client.send(xml('iq', 'jabber:client', {type: 'set', id: crypto.randomUUID(), to: this.jid},
+    this.context.client.send(xml('iq', 'jabber:client', {type: 'set', id: crypto.randomUUID(), to: this.jid},
       xml('jingle', JINGLE, {action: 'session-terminate', sid: this.sid}, xml('reason', JINGLE, {}, xml('success', JINGLE)))));
     this.close();
   }
@@ -184,10 +175,10 @@ export class Peer extends EventTarget {
   }
 
   /** @param {RTCPeerConnectionState} state */
-  #is(state) {
+  #setState(state) {
     if (this.state === 'closed') return;
     this.state = state;
-    if (state === 'disconnected') this.#renew();
+    if (state === 'disconnected') this.#restartIce();
     this.dispatchEvent(new Event('change'));
   }
 
@@ -195,8 +186,7 @@ export class Peer extends EventTarget {
   #failed(why) {
     if (this.state === 'closed') return;
     console.warn('the session with', this.jid, 'stopped:', why);
-    this.missing = why instanceof XmppError && NOBODY.includes(why.condition);
-    this.#is('failed');
+    this.#setState('failed');
   }
 
   #description() {
@@ -205,12 +195,12 @@ export class Peer extends EventTarget {
 
   /** Removes failed relays. Browsers switch immediately only to a candidate with the same top priority as the old one. */
   async #refresh() {
-    await this.way.refresh();
-    this.connection.setConfiguration({...this.way.network, bundlePolicy: 'max-bundle'});
+    await this.context.refresh();
+    this.connection.setConfiguration({...this.context.network, bundlePolicy: 'max-bundle'});
   }
 
   /** @param {Element} jingle contains the peer's new transport */
-  #renewed(jingle) {
+  #restartedSdp(jingle) {
     return applyIceRestart(this.connection.remoteDescription?.sdp ?? '', jingle);
   }
 
@@ -223,14 +213,14 @@ export class Peer extends EventTarget {
    * @param {...Element} content
    */
   #ask(action, ...content) {
-    return this.way.client.ask('set', this.jid, xml('jingle', JINGLE, {action, sid: this.sid}, ...content));
+    return this.context.client.ask('set', this.jid, xml('jingle', JINGLE, {action, sid: this.sid}, ...content));
   }
 
   /**
    * Runs steps sequentially, in the order of submission.
    * @param {() => unknown} step
    */
-  #then(step) {
+  #enqueue(step) {
     this.#work = this.#work.then(async () => {
       if (this.state !== 'closed') await step();
     }).catch((why) => this.#failed(why));

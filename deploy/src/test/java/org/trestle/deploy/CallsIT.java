@@ -11,12 +11,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.deploy.bridge.BridgeTraffic;
 
 /**
- * Guests on different nodes exchange audio and video through the relays, also while each node is killed in turn. The
+ * An owner and guests meet in a space, on different nodes and through the relays, while bridges and nodes are killed. The
  * steps are in {@code src/test/javascript/calls.mjs}. {@code -Dtrestle.measured=DIR} writes a report, and
- * {@code -Dtrestle.kills=N} sets the number of kills.
+ * {@code -Dtrestle.kills=N} sets the number of node kills.
  */
 @Timeout(1200)
 final class CallsIT {
@@ -25,11 +24,27 @@ final class CallsIT {
     /** Published measurements use the default timing rather than the longer timeouts of tests. */
     private static final String USUAL_TIMING = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
+    private static final String CALL_ID = "1000";
+    private static final String OWNER = "ann@" + TestCluster.DOMAIN;
+    private static final List<String> STEPS = List.of(
+            "refused",
+            "joined",
+            "seen and heard",
+            "chatted",
+            "muted",
+            "locked",
+            "moved to the other bridge",
+            "survived a restart of the bridge",
+            "removed",
+            "survived the loss of a node",
+            "left",
+            "ended");
+
     @TempDir
     Path directory;
 
     @Test
-    void callsSurviveEachNodeFailure() throws Exception {
+    void callSurvivesTheLossOfBridgesAndNodes() throws Exception {
         PageScript.need();
         CallRecord record = new CallRecord();
         Path noted = directory.resolve("noted");
@@ -38,18 +53,44 @@ final class CallsIT {
                 cluster.nodes().forEach(node -> node.configure(USUAL_TIMING));
             }
             cluster.form();
-            Map<String, String> secrets = Map.of("cb1." + TestCluster.DOMAIN, cluster.addBridge("cb1"));
-            try (BridgeTraffic bridge = new BridgeTraffic(
-                    secrets,
-                    List.of(cluster.components(2), cluster.components(1), cluster.components(3)),
-                    line -> {})) {
-                bridge.connect();
-                List<String> words =
-                        new ArrayList<>(List.of(noted.toString(), System.getProperty("trestle.kills", "3"), "1000"));
+            NodeProcess first = cluster.node(1);
+            try (BridgeProcess host = new BridgeProcess(first, "bridge1", "", List.of());
+                    BridgeProcess spare = new BridgeProcess(first, "bridge2", "", List.of())) {
+                host.start();
+                spare.start();
+                cluster.addUser("ann", "pässword of Ann");
+                String space = first.command(
+                        "space", "add", "Planning", "--call-id", CALL_ID, "--passcode", "2468", "--owner", OWNER);
+                host.awaitReady();
+                spare.awaitReady();
+                Map<String, PageScript.Action> actions = actions(cluster, record);
+                actions.put("KILL THE HOST", () -> {
+                    assertCallIsLockedOn(host, first);
+                    host.kill();
+                });
+                actions.put("RESTART THE LAST BRIDGE", () -> {
+                    assertCallIsLockedOn(spare, first);
+                    spare.kill();
+                    spare.start();
+                });
+                actions.put(
+                        "END",
+                        () -> cluster.nodes().stream()
+                                .filter(NodeProcess::alive)
+                                .findFirst()
+                                .orElseThrow()
+                                .command("call", "end", CALL_ID));
+                List<String> words = new ArrayList<>(List.of(
+                        noted.toString(),
+                        System.getProperty("trestle.kills", "1"),
+                        CALL_ID,
+                        space.substring(space.indexOf("?secret=") + "?secret=".length())
+                                .strip()));
                 cluster.nodes().forEach(node -> words.add(page(node)));
                 assertEquals(
-                        List.of("refused", "joined", "seen and heard", "gone on", "left"),
-                        PageScript.run("calls.mjs", Map.of(), actions(cluster, record), words.toArray(String[]::new)));
+                        STEPS,
+                        PageScript.run("calls.mjs", Map.of(), actions, words.toArray(String[]::new)),
+                        () -> host.log() + spare.log());
             }
             cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.TIMEOUT);
         }
@@ -59,11 +100,17 @@ final class CallsIT {
         if (MEASURED != null) {
             report.write(Path.of(MEASURED));
         }
+        assertTrue(record.count("Ann", "resumed") > 0, "Ann has resumed no session");
         for (String guest : record.guests()) {
-            assertTrue(record.count(guest, "resumed") > 0, guest + " has resumed no session");
-            assertEquals(0, record.count(guest, "new"), guest + " had to log in anew");
+            assertEquals(0, record.count(guest, "new"), guest + " had to log in again");
             assertEquals(0, record.count(guest, "left"), guest + " saw somebody leave");
         }
+    }
+
+    private static void assertCallIsLockedOn(BridgeProcess bridge, NodeProcess node) {
+        String calls = node.list("call", "list", "--json");
+        assertTrue(
+                calls.contains("\"bridge\":\"" + bridge.domain() + "\"") && calls.contains("\"locked\":true"), calls);
     }
 
     private static Map<String, PageScript.Action> actions(TestCluster cluster, CallRecord record) {

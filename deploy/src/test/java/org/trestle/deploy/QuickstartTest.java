@@ -22,7 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the script {@code deploy/quickstart} in isolation, with stubs for the nodes and the call bridges. */
 @Timeout(240)
 final class QuickstartTest {
-    private static final String NODE = "#!/usr/bin/env bash\nread -r _ < <(tail -f /dev/null --pid=$$)\n";
+    private static final String NODE = """
+            #!/usr/bin/env bash
+            case "$1" in
+              --node) echo SUCCESS; exit ;;
+              bridge) echo READY ;;
+            esac
+            read -r _ < <(tail -f /dev/null --pid=$$)
+            """;
 
     private static final String CONSOLE = """
             #!/usr/bin/env bash
@@ -41,12 +48,6 @@ final class QuickstartTest {
               *"cluster invite") echo 'Token : trestle-abc' ;;
               *"cluster join"*) echo 'FAILURE: nobody is there'; exit 1 ;;
             esac
-            """;
-
-    private static final String BRIDGES = """
-            #!/usr/bin/env bash
-            printf 'received 1\\nreceived 1\\nreceived 1\\n' >"${@: -1}"
-            read -r _ < <(tail -f /dev/null --pid=$$)
             """;
 
     @TempDir
@@ -68,7 +69,6 @@ final class QuickstartTest {
         Files.createFile(deploy.resolve("target/deploy-0.1.0-SNAPSHOT.jar"));
         program(bin.resolve("trestle"), NODE);
         program(bin.resolve("xmpp"), CONSOLE);
-        program(root.resolve("jdk/bin/java"), BRIDGES);
         script = deploy.resolve("quickstart");
         program(script, Files.readString(Path.of("quickstart")));
         data = root.resolve("data");
@@ -132,7 +132,6 @@ final class QuickstartTest {
     private Process start(String... options) throws IOException {
         ProcessBuilder process = new ProcessBuilder(script.toString(), "--dir", data.toString());
         process.command().addAll(List.of(options));
-        process.environment().put("JAVA_HOME", root.resolve("jdk").toString());
         process.redirectErrorStream(true);
         return process.start();
     }

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.SshAccess;
+import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.node.ClusterNode;
+import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.acme.HttpChallengeRoute;
 import org.trestle.node.backup.BackupCommands;
@@ -29,6 +31,7 @@ import org.trestle.node.ports.PublicNames;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.JoinLinks;
 import org.trestle.node.spaces.SpaceServices;
@@ -45,6 +48,7 @@ import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAccounts;
 import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.v1.ApiV1Route;
+import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
@@ -145,11 +149,7 @@ final class NodeAdministration {
                 monitoring.diagnosis.dns(),
                 monitoring.diagnosis.probe(),
                 monitoring.diagnosis.portProbe(),
-                new BridgeSetupCommands.Parts(
-                        spaces,
-                        access.callBridges,
-                        config.data(),
-                        config.listen().component()),
+                new BridgeSetupCommands.Parts(spaces, access.callBridges, config.data(), bridgeConfigWriter()),
                 new SshCommands.Parts(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
                 new NodeDrain(new NodeDrain.Dependencies(
@@ -172,6 +172,13 @@ final class NodeAdministration {
                         services.queryExecutor),
                 services.acme,
                 monitoring.diagnosis.hostChecks()));
+    }
+
+    private BridgeConfigWriter bridgeConfigWriter() {
+        return new BridgeConfigWriter(
+                cluster,
+                new NodeAddress(config.listen().address(), config.listen().component()),
+                () -> CertificateFingerprint.of(services.keys.own().certificate()));
     }
 
     private BackupCommands.Parts backup() {
@@ -258,6 +265,8 @@ final class NodeAdministration {
                                 cluster.rpc(),
                                 cluster::status,
                                 new CallLocator.LocalBridges(services.service::callBridges, services.service::sendIq)),
+                        new CallAdmission(cluster, access.callBridges, timers::now, runtime.random),
+                        this::primaryDomain,
                         access.accounts,
                         otherNodes,
                         timers::now,

@@ -6,6 +6,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.EdgeConfig;
 import org.trestle.node.acme.AcmeConfig;
+import org.trestle.node.bridge.BridgeConfig;
 import org.trestle.node.cluster.ClusterConfig;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.ConfigurationException;
@@ -55,6 +56,7 @@ record NodeOptions(
                 AcmeConfig.read(options),
                 NotificationConfig.read(options),
                 options.given());
+        BridgeConfig.read(options); // Only the call bridge uses these options, but a mistake in them is reported.
         all.checkShared(options);
         return all;
     }

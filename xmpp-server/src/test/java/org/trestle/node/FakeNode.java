@@ -27,6 +27,7 @@ import org.trestle.auth.callbridge.TableCallBridges;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.net.ServerTls;
@@ -72,6 +73,7 @@ import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
@@ -330,7 +332,11 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 dns,
                 probe,
                 ports,
-                new BridgeSetupCommands.Parts(spaces(), callBridges, data, 5223),
+                new BridgeSetupCommands.Parts(
+                        spaces(),
+                        callBridges,
+                        data,
+                        new BridgeConfigWriter(cluster(), new NodeAddress("0.0.0.0", 5223), () -> "3b".repeat(32))),
                 new SshCommands.Parts(
                         cluster(), operators, new SshAccess(tables), new SshPortState(new SshConfig(2222), data)),
                 new BackupCommands.Parts(

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A minimal call bridge: a component (XEP-0114) that stays connected to one or more nodes. The newest connection
+ * A simulated call bridge that hosts no calls: a component (XEP-0114) that stays connected to one or more nodes. The newest connection
  * receives the stanzas addressed to the bridge, and the others stand by. With more than one connection, a node failure
  * loses no stanza; see {@link ResendQueue} and {@link DuplicateDetector}.
  */
@@ -33,7 +33,6 @@ final class Bridge {
     private final String jid;
     private final List<InetSocketAddress> nodes;
     private final Listener listener;
-    private final SampleCalls calls;
     private final List<BridgeConnection> lines = new ArrayList<>();
     private final ReentrantLock lock = new ReentrantLock();
     private final ResendQueue outbox = new ResendQueue(this::connection);
@@ -55,7 +54,6 @@ final class Bridge {
         this.jid = jid;
         this.nodes = List.copyOf(nodes);
         this.listener = listener;
-        this.calls = new SampleCalls(jid);
         for (int i = 0; i < connections; i++) {
             lines.add(new BridgeConnection(this, secret, timer));
         }
@@ -160,18 +158,10 @@ final class Bridge {
         String from = stanza.attribute("from");
         String id = stanza.attribute("id");
         String type = stanza.attribute("type");
-        String to = stanza.attribute("to");
         if (from == null) {
             return List.of();
         }
-        if (to != null && to.contains("@")) {
-            lock.lock();
-            try {
-                return calls.handle(stanza);
-            } finally {
-                lock.unlock();
-            }
-        } else if (name.equals("message") && "error".equals(type)) {
+        if (name.equals("message") && "error".equals(type)) {
             listener.returned(this, from, String.valueOf(id));
         } else if (name.equals("message")) {
             if (!hasStandby() || id == null || duplicates.isNew(from, id)) {
@@ -180,7 +170,7 @@ final class Bridge {
         } else if (name.equals("iq") && "result".equals(type) && jid.endsWith("." + from)) {
             outbox.answered(String.valueOf(id));
         } else if (name.equals("iq") && ("get".equals(type) || "set".equals(type)) && id != null) {
-            return List.of(stanza.namespace().equals(SampleCalls.NAMESPACE) ? calls.join(stanza) : answer(stanza));
+            return List.of(answer(stanza));
         }
         return List.of();
     }

@@ -26,7 +26,7 @@ record BridgeIqRequest(
         boolean known = !set && node == null;
         if (known && namespace.equals(INFO)) {
             return result("<query xmlns='" + INFO + "'>"
-                    + "<identity category='component' type='generic' name='Sample call bridge'/>"
+                    + "<identity category='component' type='generic' name='Simulated call bridge'/>"
                     + "<feature var='" + INFO + "'/><feature var='" + ITEMS + "'/><feature var='" + PING
                     + "'/></query>");
         }

@@ -10,7 +10,7 @@ import javax.xml.stream.XMLStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stanza received by a sample bridge or client.
+ * A stanza received by a simulated bridge or client.
  *
  * @param name message, presence or iq
  * @param attributes the attributes of the stanza

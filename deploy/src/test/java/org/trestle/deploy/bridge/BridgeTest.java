@@ -16,7 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests a sample bridge against input from other kinds of clients. The node is a socket scripted by the test. */
+/** Tests a simulated bridge against input from other kinds of clients. The node is a socket scripted by the test. */
 @Timeout(60)
 final class BridgeTest {
     private static final String CB1 = "cb1.trestle.test";

@@ -28,7 +28,8 @@ public final class Options {
     private static final int MAX_LENGTH_SHOWN = 60;
 
     /** The values of these options never appear in messages. */
-    private static final Set<String> SECRETS = Set.of("trestle.turn.users", "trestle.turn.keys");
+    private static final Set<String> SECRETS =
+            Set.of("trestle.turn.users", "trestle.turn.keys", "trestle.bridge.secret");
 
     /** Matches the user name and password of a URL. */
     private static final Pattern URL_USER = Pattern.compile("://[^\"]*@");

@@ -1,19 +1,15 @@
 package org.trestle.node.spaces;
 
-import com.typesafe.config.ConfigUtil;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
@@ -42,9 +38,8 @@ public final class BridgeSetupCommands implements Capability {
      * The dependencies of the commands.
      *
      * @param data this node's data directory
-     * @param componentPort this node's component port; the other nodes are assumed to use the same number
      */
-    public record Parts(SpaceServices services, CallBridges callBridges, Path data, int componentPort) {}
+    public record Parts(SpaceServices services, CallBridges callBridges, Path data, BridgeConfigWriter writer) {}
 
     private record HostView(SpaceHost host, List<LiveCall> calls) {}
 
@@ -153,7 +148,7 @@ public final class BridgeSetupCommands implements Capability {
             bridge = Await.appliedEverywhere(
                     services.cluster(), parts.callBridges().add(name));
         }
-        byte[] text = configuration(bridge, domain, status).getBytes(StandardCharsets.UTF_8);
+        byte[] text = parts.writer().text(bridge, domain, file == null, request).getBytes(StandardCharsets.UTF_8);
         String written = "the configuration of the call bridge " + bridge.name() + "." + domain + " is in ";
         if (file != null) {
             file.write(text, 0, text.length);
@@ -175,23 +170,5 @@ public final class BridgeSetupCommands implements Capability {
                 .orElse("");
         String name = "bridge-" + node.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
         return name.substring(0, Math.min(name.length(), 63)).replaceAll("-+$", "");
-    }
-
-    private String configuration(CallBridge bridge, String domain, ClusterStatus status) {
-        List<NodeAddress> nodes = new ArrayList<>();
-        for (ClusterStatus.Peer peer : status.peers()) {
-            nodes.add(
-                    peer.id().equals(status.self()) ? 0 : nodes.size(),
-                    new NodeAddress(peer.cluster().host(), parts.componentPort()));
-        }
-        return "# Written by \"trestle bridge init\". Run that command again after you add or replace nodes.\n"
-                + "trestle.bridge {\n"
-                + "  domain = " + ConfigUtil.quoteString(bridge.name() + "." + domain) + "\n"
-                + "  secret = " + ConfigUtil.quoteString(bridge.secret().reveal()) + "\n"
-                + "  nodes = ["
-                + nodes.stream()
-                        .map(node -> ConfigUtil.quoteString(node.toString()))
-                        .collect(Collectors.joining(", "))
-                + "]\n}\n";
     }
 }

@@ -6,6 +6,7 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.feature.admin.AdminFeature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
+import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
 import org.trestle.xmpp.feature.contact.ContactFeature;
@@ -69,6 +70,7 @@ public final class Features {
                 new AdminFeature(),
                 new RegisterFeature(),
                 new HostMetaFeature(),
+                new CallsFeature(),
                 rooms,
                 new SelfPingFeature(rooms),
                 new InvitationFeature(rooms),

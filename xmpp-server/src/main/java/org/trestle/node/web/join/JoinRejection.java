@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult;
 
 /**
  * The reason for a rejection that is disclosed to a guest. It reveals that a call exists only to guests who know the
@@ -14,6 +15,8 @@ enum JoinRejection {
     CALL(404, "the call ID or the passcode is wrong"),
     /** The call is full. */
     FULL(409, "this call is full"),
+    /** The owner or an operator has locked the call. */
+    LOCKED(423, "this call is locked"),
     /** The address has exceeded its rate limit. */
     TOO_OFTEN(429, "too many attempts came from this address; wait a minute"),
     /** The call cannot be looked up or joined at the moment. */
@@ -38,6 +41,15 @@ enum JoinRejection {
 
     String message() {
         return message;
+    }
+
+    static JoinRejection of(AdmissionResult.Reason reason) {
+        return switch (reason) {
+            case CREDENTIALS -> CALL;
+            case FULL -> FULL;
+            case LOCKED, REMOVED -> LOCKED;
+            case ENDED, UNAVAILABLE -> SERVICE;
+        };
     }
 
     /** @param answers the responses in order of precedence, none of which admits the guest */

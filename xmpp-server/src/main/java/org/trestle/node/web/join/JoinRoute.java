@@ -1,6 +1,9 @@
 package org.trestle.node.web.join;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -8,9 +11,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Accounts;
@@ -21,10 +27,17 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 import org.trestle.node.web.body.RequestBodyParser;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult.Admitted;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult.Denied;
+import org.trestle.xmpp.feature.calls.live.CallAdmission;
+import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.Space;
 
 /**
- * Serves {@code /api/join}, which finds the call bridge that hosts a call and creates a guest account. A rejected guest
- * receives only a generic cause and a case number; the log records the exact cause under that number.
+ * Serves {@code /api/join}, which admits a guest to a space, or to a call on a third-party bridge, and creates a guest
+ * account. A rejected guest receives only a generic cause and a case number;
+ * the log records the exact cause under that number.
  */
 public final class JoinRoute implements JsonRoute {
     /** The lifetime of a guest account. */
@@ -32,24 +45,34 @@ public final class JoinRoute implements JsonRoute {
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinRoute.class);
     private static final String JOIN = "/api/join";
+    private static final String POLICY = "/api/join/policy";
+    private static final String INVITED = "/invited.sf";
+    private static final Pattern LINK_PART = Pattern.compile("[A-Za-z0-9._-]{1,100}");
     private static final int MAX_BODY_BYTES = 4096;
     private static final int PASSWORD_BYTES = 24;
     private static final long GUEST_ID_BOUND = 1_000_000_000_000L;
 
     private final CallLocator search;
+    private final CallAdmission admission;
+    private final Supplier<@Nullable String> domain;
     private final Accounts accounts;
     private final FailoverHosts others;
     private final Supplier<Instant> clock;
     private final JoinRateLimiter limits;
     private final SecureRandom random = new SecureRandom();
 
+    /** @param domain supplies the primary XMPP domain, to which the guests of spaces belong */
     public JoinRoute(
             CallLocator search,
+            CallAdmission admission,
+            Supplier<@Nullable String> domain,
             Accounts accounts,
             FailoverHosts others,
             Supplier<Instant> clock,
             LongSupplier nanoTime) {
         this.search = search;
+        this.admission = admission;
+        this.domain = domain;
         this.accounts = accounts;
         this.others = others;
         this.clock = clock;
@@ -58,7 +81,7 @@ public final class JoinRoute implements JsonRoute {
 
     @Override
     public boolean serves(String path) {
-        return path.equals(JOIN) || path.equals(JoinFailureReport.PATH);
+        return path.equals(JOIN) || path.equals(POLICY) || path.equals(INVITED) || path.equals(JoinFailureReport.PATH);
     }
 
     @Override
@@ -68,13 +91,19 @@ public final class JoinRoute implements JsonRoute {
 
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (request.path().equals(POLICY) || request.path().equals(INVITED)) {
+            if (!request.method().equals("GET") && !request.method().equals("HEAD")) {
+                return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "GET"));
+            }
+            return HttpRoute.now(request.path().equals(POLICY) ? policy(request) : redirectInvitation(request));
+        }
         if (!request.method().equals("POST")) {
             return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "POST"));
         }
         try {
             Map<String, List<String>> fields = RequestBodyParser.of(request);
             return request.path().equals(JOIN)
-                    ? join(request, CallLookupRequest.of(fields, guest()))
+                    ? join(request, fields)
                     : HttpRoute.now(logFailureReport(request, JoinFailureReport.of(fields)));
         } catch (IllegalArgumentException unreadable) {
             return HttpRoute.now(
@@ -94,27 +123,69 @@ public final class JoinRoute implements JsonRoute {
         return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
     }
 
-    private CompletionStage<HttpAnswer> join(HttpRequest request, CallLookupRequest lookup) {
+    private CompletionStage<HttpAnswer> join(HttpRequest request, Map<String, List<String>> fields) {
         CaseNumber number = CaseNumber.next(random);
         LoginRateLimiter.Attempt attempt = limits.begin(request.client().getAddress());
         if (!attempt.tryAcquire(JOIN)) {
             return HttpRoute.now(rateLimited(request, number));
         }
-        return search.ask(lookup).thenCompose(answers -> {
+        CallLookupRequest lookup = CallLookupRequest.of(fields, guest());
+        JoinCredentials credentials =
+                new JoinCredentials(lookup.call(), lookup.passcode(), CallLookupRequest.field(fields, "secret"));
+        Space space = admission.find(credentials);
+        String objection = space == null ? null : admission.objection(space, credentials, null);
+        if (space != null && objection == null) {
+            return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
+        }
+        if (objection != null) {
+            attempt.failed(); // It is counted at once, so that parallel guesses cannot exceed the limit.
+        }
+        // A refusal by a space takes the same path as an unknown ID, so that neither its answer nor its timing differs.
+        CompletionStage<List<CallLookupResponse>> lookedUp =
+                admission.policy().allowsIdEntry() ? search.ask(lookup) : CompletableFuture.completedFuture(List.of());
+        return lookedUp.thenCompose(answers -> {
             if (!answers.isEmpty() && answers.get(0).kind() == CallLookupResponse.Kind.WELCOME) {
-                return admit(request, number, lookup, answers.get(0));
+                CallLookupResponse call = answers.get(0);
+                String guest = lookup.guest() + "@" + CallLookupRequest.domain(call.bridge());
+                return createGuest(request, number, guest, call.call(), call.text(), null);
             }
-            JoinRejection refusal = JoinRejection.of(answers);
-            if (refusal == JoinRejection.CALL) {
+            boolean mayBeGuess = admission.hasSpaces() || !admission.policy().allowsIdEntry();
+            JoinRejection refusal = answers.isEmpty() && mayBeGuess ? JoinRejection.CALL : JoinRejection.of(answers);
+            if (objection == null
+                    && (refusal == JoinRejection.CALL || (refusal == JoinRejection.SERVICE && mayBeGuess))) {
                 attempt.failed();
             }
-            return HttpRoute.now(refuse(request, number, refusal, JoinRejection.describe(lookup, answers)));
+            String reason = objection != null
+                    ? "the space " + lookup.call() + " exists, but " + objection
+                    : answers.isEmpty() && mayBeGuess
+                            ? "no space has the call ID " + lookup.call()
+                            : JoinRejection.describe(lookup, answers);
+            return HttpRoute.now(refuse(request, number, refusal, reason));
         });
     }
 
-    private CompletionStage<HttpAnswer> admit(
-            HttpRequest request, CaseNumber number, CallLookupRequest lookup, CallLookupResponse call) {
-        String guest = lookup.guest() + "@" + CallLookupRequest.domain(call.bridge());
+    private CompletionStage<HttpAnswer> joinSpace(HttpRequest request, CaseNumber number, Space space, String guest) {
+        return admission.admit(space, guest).thenCompose(result -> {
+            if (result instanceof Admitted admitted) {
+                return createGuest(request, number, guest, admitted.jid(), admitted.name(), admitted);
+            }
+            Denied denied = (Denied) result;
+            return HttpRoute.now(refuse(
+                    request,
+                    number,
+                    JoinRejection.of(denied.reason()),
+                    "the space " + space.joinId() + " exists, but " + denied.detail()));
+        });
+    }
+
+    /** @param admitted null for a call on a third-party bridge, which needs no ticket */
+    private CompletionStage<HttpAnswer> createGuest(
+            HttpRequest request,
+            CaseNumber number,
+            String guest,
+            String call,
+            String name,
+            @Nullable Admitted admitted) {
         byte[] bytes = new byte[PASSWORD_BYTES];
         random.nextBytes(bytes);
         String password = Base64.getUrlEncoder().encodeToString(bytes);
@@ -128,22 +199,54 @@ public final class JoinRoute implements JsonRoute {
                         JoinRejection.SERVICE,
                         "could not create the guest account: " + cause.getMessage());
             }
-            LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call.call());
+            LOG.info("join case={} peer={}: {} is admitted to {}", number, peer(request), guest, call);
             return JsonResponses.of(HttpResponseStatus.OK, json -> {
                 json.writeBooleanField("success", true);
                 json.writeStringField("case", number.toString());
-                json.writeStringField("call", call.call());
-                json.writeStringField("name", call.text());
+                json.writeStringField("call", call);
+                json.writeStringField("name", name);
                 json.writeStringField("user", guest);
                 json.writeStringField("password", password);
                 json.writeStringField("until", end.toString());
-                json.writeArrayFieldStart("others");
-                for (String host : others.seenFrom(request)) {
-                    json.writeString(host);
+                if (admitted != null) {
+                    json.writeStringField("nickname", admitted.nickname());
+                    json.writeStringField("instance", admitted.instance());
+                    json.writeStringField("ticket", admitted.ticket());
                 }
-                json.writeEndArray();
+                writeOthers(json, request);
             });
         });
+    }
+
+    private void writeOthers(JsonGenerator json, HttpRequest request) throws IOException {
+        json.writeArrayFieldStart("others");
+        for (String host : others.seenFrom(request)) {
+            json.writeString(host);
+        }
+        json.writeEndArray();
+    }
+
+    /** Tells the page which ways of joining to offer, and where a user who signs in connects. */
+    private HttpAnswer policy(HttpRequest request) {
+        GuestPolicy policy = admission.policy();
+        return JsonResponses.of(HttpResponseStatus.OK, json -> {
+            json.writeBooleanField("success", true);
+            json.writeBooleanField("callIds", policy.allowsIdEntry());
+            json.writeBooleanField("signIn", policy.showSignIn());
+            json.writeStringField("domain", domain.get());
+            writeOthers(json, request);
+        });
+    }
+
+    /** Redirects a guest link of the older product to the join page. */
+    private static HttpAnswer redirectInvitation(HttpRequest request) {
+        String id = request.parameter("id");
+        String secret = request.parameter("secret");
+        String target = "/join";
+        if (id != null && LINK_PART.matcher(id).matches()) {
+            target += "/" + id + (secret != null && LINK_PART.matcher(secret).matches() ? "?secret=" + secret : "");
+        }
+        return HttpAnswer.empty(HttpResponseStatus.FOUND).with(HttpHeaderNames.LOCATION, target);
     }
 
     private static String peer(HttpRequest request) {

@@ -29,6 +29,7 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.web.TestHttpServer;
+import org.trestle.xmpp.feature.calls.SpaceFixture;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -49,6 +50,7 @@ final class JoinRouteTest {
     private final List<Element> asked = new CopyOnWriteArrayList<>();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
     private Function<Element, Iq> host = this::planning;
+    private final SpaceFixture spaces = new SpaceFixture();
     private TestHttpServer listener;
 
     private static CallLocator.LocalBridges bridge(String domain, Function<Iq, Iq> answer) {
@@ -70,7 +72,13 @@ final class JoinRouteTest {
                 JoinRouteTest::status,
                 bridge("cb1.example.com", request -> refused(Condition.SERVICE_UNAVAILABLE)));
         listener = new TestHttpServer(new JoinRoute(
-                search, accounts, new FailoverHosts(() -> List.of("xmpp2.example.com")), () -> NOW, nanos::get));
+                search,
+                spaces.admission,
+                () -> "example.com",
+                accounts,
+                new FailoverHosts(() -> List.of("xmpp2.example.com")),
+                () -> NOW,
+                nanos::get));
     }
 
     @AfterEach

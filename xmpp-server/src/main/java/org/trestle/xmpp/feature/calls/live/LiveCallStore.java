@@ -54,6 +54,11 @@ public final class LiveCallStore {
         return hosts;
     }
 
+    /** Completes when this node has applied every change that was committed before the call. */
+    public CompletionStage<Void> catchUp() {
+        return tables.barrier();
+    }
+
     /** Returns all calls; the oldest is first. */
     public List<LiveCall> list() {
         return tables.rows(TABLE).stream()

@@ -73,7 +73,8 @@ public enum SpaceField {
         };
     }
 
-    private static String asciiDigits(String text) {
+    /** Replaces the digits of other scripts, and full-width characters, with ASCII. */
+    public static String asciiDigits(String text) {
         StringBuilder result = new StringBuilder();
         Normalizer.normalize(text, Normalizer.Form.NFKC)
                 .codePoints()

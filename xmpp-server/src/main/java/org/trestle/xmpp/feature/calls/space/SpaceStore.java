@@ -62,6 +62,10 @@ public final class SpaceStore {
                 .toList();
     }
 
+    public boolean isEmpty() {
+        return tables.image().size(TABLE) == 0;
+    }
+
     /** Returns the space with this ID, or null. */
     public @Nullable Space find(String id) {
         return decode(tables.get(TABLE, id));

@@ -1,0 +1,17 @@
+package org.trestle.deploy.bridge;
+
+import java.io.IOException;
+
+/** The entry point of {@code deploy/quickstart --failover}, which kills a node under traffic and prints the effect. */
+public final class FailoverDemoMain {
+    private FailoverDemoMain() {}
+
+    public static void main(String[] words) throws IOException, InterruptedException {
+        try {
+            System.exit(new FailoverDemo(Arguments.of(words, 0)).run() ? 0 : 1);
+        } catch (IllegalArgumentException wrong) {
+            System.err.println("failover demo: " + wrong.getMessage());
+            System.exit(2);
+        }
+    }
+}

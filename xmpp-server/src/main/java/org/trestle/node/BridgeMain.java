@@ -1,0 +1,80 @@
+package org.trestle.node;
+
+import java.io.FileDescriptor;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CountDownLatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.bridge.BridgeConfig;
+import org.trestle.node.bridge.BridgeService;
+import org.trestle.node.config.ConfigFile;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.config.Options;
+import org.trestle.node.logs.Logs;
+
+/** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
+public final class BridgeMain {
+    static {
+        Locale.setDefault(Locale.ROOT); // see Main
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(BridgeMain.class);
+    private static final String USAGE = """
+            trestle bridge --config FILE
+              --config FILE  the call bridge's configuration, as written by "trestle bridge init"
+            """;
+
+    private BridgeMain() {}
+
+    public static void main(String[] words) {
+        System.exit(Main.runOrFail(
+                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+    }
+
+    static int run(List<String> words, PrintStream out, PrintStream err) {
+        if (words.contains("--help") || words.contains("-h")) {
+            out.print(USAGE);
+            return 0;
+        }
+        try {
+            Path file = Main.Arguments.of(words, USAGE).config();
+            if (file == null) {
+                err.print(USAGE);
+                return 1;
+            }
+            Options options = ConfigFile.read(file);
+            Logs.set(NodeConfig.read(options, null).log());
+            BridgeService bridge = new BridgeService(BridgeConfig.read(options));
+            String warning = SecretFileCheck.warning(file);
+            if (warning != null) {
+                log.warn("{}", warning);
+            }
+            serve(bridge);
+            return 0;
+        } catch (ConfigurationException wrong) {
+            err.println("trestle: cannot start the call bridge: " + wrong.getMessage());
+            return SystemdNotifier.configurationExitCode();
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+            return 1;
+        }
+    }
+
+    private static void serve(BridgeService bridge) throws InterruptedException {
+        CountDownLatch stopped = new CountDownLatch(1);
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(
+                        () -> {
+                            bridge.close();
+                            log.info("stopped");
+                            stopped.countDown();
+                        },
+                        "stop"));
+        bridge.start().thenRunAsync(SystemdNotifier::ready);
+        stopped.await();
+    }
+}

@@ -1,0 +1,65 @@
+package org.trestle.node.bridge;
+
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.node.config.DomainName;
+import org.trestle.node.config.Options;
+
+/**
+ * The {@code trestle.bridge} options. A node ignores them, so the domain and the secret are null unless they are set.
+ *
+ * @param domain the bridge's component domain
+ * @param nodes the component ports of the nodes, in order of preference
+ * @param fingerprints the trusted node certificates, as lower-case hexadecimal SHA-256 hashes
+ */
+public record BridgeConfig(
+        @Nullable String domain, @Nullable String secret, List<NodeAddress> nodes, List<String> fingerprints) {
+    private static final int COMPONENT_PORT = 5223;
+    private static final String DOMAIN = "the call bridge's name followed by the XMPP domain, such as cb1.example.com";
+    private static final String NODES =
+            "a list of addresses, such as [\"xmpp1.example.com:5223\", \"xmpp2.example.com\"]";
+
+    private static final String FINGERPRINTS = "a list of SHA-256 fingerprints, each of 64 hexadecimal digits";
+
+    public static BridgeConfig read(Options options) throws ConfigurationException {
+        List<NodeAddress> nodes =
+                options.list("trestle.bridge.nodes", NODES, text -> NodeAddress.parse(text, COMPONENT_PORT));
+        if (nodes.isEmpty()) {
+            throw options.invalid("trestle.bridge.nodes", NODES);
+        }
+        return new BridgeConfig(
+                domain(options),
+                options.textOrNull("trestle.bridge.secret"),
+                nodes.stream().distinct().toList(),
+                options.list("trestle.bridge.fingerprints", FINGERPRINTS, BridgeConfig::fingerprint));
+    }
+
+    private static String fingerprint(String text) {
+        String digits = text.replace(":", "").toLowerCase(Locale.ROOT);
+        if (!digits.matches("[0-9a-f]{64}")) {
+            throw new IllegalArgumentException("invalid fingerprint");
+        }
+        return digits;
+    }
+
+    private static @Nullable String domain(Options options) throws ConfigurationException {
+        String text = options.textOrNull("trestle.bridge.domain");
+        try {
+            if (text == null || text.contains(".")) {
+                return text == null ? null : DomainName.of(text);
+            }
+        } catch (IllegalArgumentException wrong) {
+            throw options.invalid("trestle.bridge.domain", DOMAIN + wrong.getMessage());
+        }
+        throw options.invalid("trestle.bridge.domain", DOMAIN);
+    }
+
+    /** Omits the secret. */
+    @Override
+    public String toString() {
+        return "BridgeConfig[" + domain + ", " + nodes + "]";
+    }
+}

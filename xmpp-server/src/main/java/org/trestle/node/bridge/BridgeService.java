@@ -1,0 +1,105 @@
+package org.trestle.node.bridge;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.bridge.call.CallRegistry;
+import org.trestle.node.bridge.call.CallStanzaHandler;
+import org.trestle.node.bridge.call.MediaBackend;
+import org.trestle.node.bridge.link.FailoverLink;
+import org.trestle.node.bridge.mesh.MeshBackend;
+import org.trestle.node.config.ConfigurationException;
+import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/** Assembles and runs the packaged call bridge. It keeps nothing on disk: after a restart, the participants rejoin. */
+public final class BridgeService implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(BridgeService.class);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+
+    private final EventLoopGroup group;
+    private final EventLoop loop;
+    private final ExecutorService resolver;
+    private final FailoverLink link;
+    private final MediaBackend media;
+    private final CallRegistry calls;
+    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+
+    public BridgeService(BridgeConfig config) throws ConfigurationException {
+        String domain = config.domain();
+        String secret = config.secret();
+        if (domain == null || secret == null) {
+            throw new ConfigurationException("trestle.bridge.domain or trestle.bridge.secret is not set; "
+                    + "\"trestle bridge init\" on a node writes a complete configuration");
+        }
+        group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("bridge"), NioIoHandler.newFactory());
+        loop = group.next();
+        resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
+        link = new FailoverLink(
+                new FailoverLink.Settings(
+                        DomainJid.of(domain), secret, config.nodes(), config.fingerprints(), resolver),
+                loop);
+        media = new MeshBackend();
+        calls = new CallRegistry(link, secret, media, System::nanoTime);
+    }
+
+    /** Starts to connect. The stage completes when the cluster has first accepted the bridge as a host of spaces. */
+    public CompletionStage<Void> start() {
+        loop.execute(() -> link.start(new CallStanzaHandler(calls)::handle, this::heartbeat));
+        long interval = HEARTBEAT_INTERVAL.toMillis();
+        loop.scheduleWithFixedDelay(this::heartbeat, interval, interval, TimeUnit.MILLISECONDS);
+        return ready;
+    }
+
+    /**
+     * A heartbeat does not wait for the previous answer, which is slow during an election. One that gets no answer is
+     * ignored, because the link logs the failure of its connection.
+     */
+    private void heartbeat() {
+        calls.heartbeat().thenAccept(this::answered);
+    }
+
+    private void answered(Iq answer) {
+        Element error = answer.child("error", Namespaces.CLIENT);
+        if (error == null) {
+            if (ready.complete(null)) {
+                log.info(
+                        "READY call bridge {}: media mode {}, up to {} participants per call",
+                        link.domain(),
+                        media.mode(),
+                        media.capacity());
+            }
+        } else if (error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null) {
+            link.abandonNode("the node runs a release without spaces; upgrade it");
+        } else {
+            Element text = error.child("text", Namespaces.STANZA_ERRORS);
+            log.warn("the node refused a heartbeat: {}", text == null ? "no reason given" : text.text());
+        }
+    }
+
+    /** Disconnects, so that the cluster moves the calls to another bridge. Blocks until the event loop has stopped. */
+    @Override
+    public void close() {
+        loop.execute(() -> {
+            link.close();
+            media.close();
+        });
+        resolver.shutdownNow();
+        group.shutdownGracefully(0, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .awaitUninterruptibly(STOP_TIMEOUT.toMillis());
+    }
+}

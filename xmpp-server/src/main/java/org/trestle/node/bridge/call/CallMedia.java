@@ -1,0 +1,38 @@
+package org.trestle.node.bridge.call;
+
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * The media of one call. Requests reach it only from admitted participants, within their rate limits. All methods are called
+ * on the bridge's event loop and must not block.
+ */
+public interface CallMedia {
+    /** Called after a participant has received the list of participants. */
+    default void joined(CallParticipant participant) {}
+
+    /** Called when a participant's microphone or video state has changed, also when the owner has muted the participant. */
+    default void updated(CallParticipant participant) {}
+
+    /** Called when a participant has left or was removed. A rejoin is a departure followed by the join of a new object. */
+    default void left(CallParticipant participant) {}
+
+    /**
+     * Handles an IQ request to the call's JID that is neither a ping nor moderation. It must be answered with
+     * {@link HostedCall#send} or {@link HostedCall#refuseInvalid}. After a failover a request can arrive twice with one ID.
+     */
+    default void request(HostedCall call, CallParticipant from, Iq request) {
+        call.refuse(request, StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+    }
+
+    /** Handles an IQ request or response that one participant addresses to another. */
+    default void forward(HostedCall call, CallParticipant from, CallParticipant to, Iq iq) {
+        if (iq.isRequest()) {
+            call.refuse(iq, StanzaError.of(Condition.NOT_ALLOWED, "participants cannot address each other"));
+        }
+    }
+
+    /** Called once, after the last participant has left. */
+    default void close() {}
+}

@@ -1,0 +1,22 @@
+package org.trestle.node.bridge.call;
+
+/**
+ * A way to carry the media of calls: directly between the participants, or through a media server. All methods are called
+ * on the bridge's event loop and must not block.
+ */
+public interface MediaBackend {
+    /**
+     * Returns the name of the media mode. The join page loads the module of this name, and {@code bridge status} shows it. It
+     * may change between calls to this method; running calls keep the mode in which they were opened.
+     */
+    String mode();
+
+    /** Returns the maximum number of participants in a call that is opened now. */
+    int capacity();
+
+    /** Creates the media of a call when its first participant enters. */
+    CallMedia open(HostedCall call);
+
+    /** Releases the backend's resources when the bridge stops. */
+    default void close() {}
+}

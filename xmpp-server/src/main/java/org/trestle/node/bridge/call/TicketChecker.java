@@ -1,0 +1,78 @@
+package org.trestle.node.bridge.call;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.jid.FullJid;
+
+/**
+ * Checks admission tickets, and remembers the used ones until they expire. Expiry is judged by the nodes' clock, so the
+ * bridge's own clock may be wrong. Confined to the bridge's event loop.
+ */
+final class TicketChecker {
+    private static final int MAX_USED_TICKETS = 100_000;
+
+    private final String secret;
+    private final String instance;
+    private final LongSupplier nanoTime;
+    private final Map<String, Instant> used = new HashMap<>();
+    private Instant serverTime = Instant.EPOCH;
+    private long serverTimeNanos;
+
+    TicketChecker(String secret, String instance, LongSupplier nanoTime) {
+        this.secret = secret;
+        this.instance = instance;
+        this.nanoTime = nanoTime;
+        this.serverTimeNanos = nanoTime.getAsLong();
+    }
+
+    /** Sets the clock from a heartbeat's answer. It never goes back, because a forgotten ticket would be valid again. */
+    void serverTime(Instant time) {
+        boolean jumped = time.isBefore(now().minus(AdmissionTicket.LIFETIME.dividedBy(2)));
+        if (time.isAfter(serverTime) || jumped) {
+            serverTime = time;
+            serverTimeNanos = nanoTime.getAsLong();
+        }
+        // Tickets are kept beyond their expiry, to cover the differences between the nodes' clocks.
+        Instant forget = time.minus(AdmissionTicket.LIFETIME);
+        used.values().removeIf(expiry -> expiry.isBefore(forget));
+    }
+
+    private Instant now() {
+        return serverTime.plusNanos(nanoTime.getAsLong() - serverTimeNanos);
+    }
+
+    /** Returns the ticket if it is signed with this bridge's secret for this sender, and null otherwise. */
+    @Nullable
+    AdmissionTicket verify(String text, FullJid sender) {
+        AdmissionTicket ticket = AdmissionTicket.verify(text, name -> secret);
+        return ticket != null
+                        && ticket.kind() != AdmissionTicket.Kind.RECEIPT
+                        && ticket.account().equals(sender.bare().toString())
+                ? ticket
+                : null;
+    }
+
+    /** Marks a verified ticket as used. Returns why it cannot be used, or null on success. */
+    @Nullable
+    String use(AdmissionTicket ticket) {
+        if (used.containsKey(ticket.nonce())) {
+            return "the ticket has already been used";
+        }
+        if (!ticket.instance().equals(instance) || ticket.expires().isBefore(now())) {
+            return "the ticket has expired";
+        }
+        if (used.size() >= MAX_USED_TICKETS) {
+            return "too many tickets were used recently";
+        }
+        used.put(ticket.nonce(), ticket.expires());
+        return null;
+    }
+
+    String receipt(AdmissionTicket ticket) {
+        return ticket.receipt().sign(secret);
+    }
+}

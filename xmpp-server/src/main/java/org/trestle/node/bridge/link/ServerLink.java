@@ -1,0 +1,22 @@
+package org.trestle.node.bridge.link;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.xml.Element;
+
+/** The call bridge's way to the cluster. It must be used on the bridge's event loop, on which its stages also complete. */
+public interface ServerLink {
+    /** Returns the bridge's own domain. */
+    DomainJid domain();
+
+    /** Sends a stanza, whose sender must be in the bridge's domain. It is resent if the connection fails. */
+    void send(Stanza stanza);
+
+    /**
+     * Sends a request to the server itself. The stage completes with the result or the error stanza, and fails if the
+     * bridge is not connected or no answer arrives within a few seconds.
+     */
+    CompletionStage<Iq> ask(Iq.Type type, Element request);
+}

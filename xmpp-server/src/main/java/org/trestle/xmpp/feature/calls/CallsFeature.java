@@ -1,0 +1,38 @@
+package org.trestle.xmpp.feature.calls;
+
+import java.security.SecureRandom;
+import java.util.List;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.stanza.Iq;
+
+/** Serves the requests of call bridges that host spaces, and issues admission tickets to clients. */
+public final class CallsFeature implements Feature {
+    public static final String NAMESPACE = "urn:trestle:calls:0";
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo(NAMESPACE, "Calls in spaces (Trestle's call bridge protocol)", "0");
+    }
+
+    /** The protocol is Trestle's own, so it has no entry in the list of supported standards. */
+    @Override
+    public List<FeatureInfo> implemented() {
+        return List.of();
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FeatureServices services = context.services();
+        SecureRandom random = new SecureRandom();
+        SpaceHostHandler hosts = new SpaceHostHandler(services, random);
+        context.iq(Iq.Type.SET, "host", NAMESPACE, Scope.SERVER, hosts::heartbeat);
+        context.iq(Iq.Type.SET, "report", NAMESPACE, Scope.SERVER, hosts::report);
+        context.iq(Iq.Type.SET, "moderate", NAMESPACE, Scope.SERVER, hosts::moderate);
+        context.iq(Iq.Type.SET, "admit", NAMESPACE, Scope.SERVER, new TicketRequestHandler(services, random));
+        context.untilClosed(hosts::close);
+    }
+}

@@ -1,0 +1,125 @@
+package org.trestle.xmpp.feature.calls;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.attempts.AttemptLimits;
+import org.trestle.auth.attempts.FailureRate;
+import org.trestle.auth.attempts.LoginRateLimiter;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult;
+import org.trestle.xmpp.feature.calls.live.CallAdmission;
+import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Handles {@code <admit/>}, with which a signed-in user joins a space, and any participant renews a ticket. Guests present
+ * their credentials over HTTP, where the limits apply per address, so here they can only renew. Thread-safe.
+ */
+final class TicketRequestHandler implements IqHandler {
+    private static final Logger log = LoggerFactory.getLogger(TicketRequestHandler.class);
+    private static final FailureRate WRONG_PER_ACCOUNT = new FailureRate(20, Duration.ofSeconds(30));
+    private static final FailureRate TOTAL_PER_ACCOUNT = new FailureRate(100, Duration.ofMillis(250));
+    private static final int MAX_TRACKED_ACCOUNTS = 50_000;
+    private static final int MAX_VALUE_CHARS = 100;
+
+    private final FeatureServices services;
+    private final CallAdmission admission;
+    private final LoginRateLimiter wrong;
+    private final LoginRateLimiter total;
+
+    TicketRequestHandler(FeatureServices services, SecureRandom random) {
+        this.services = services;
+        this.admission = new CallAdmission(services.cluster(), services.callBridges(), services.timers()::now, random);
+        this.wrong = perAccount(WRONG_PER_ACCOUNT, services);
+        this.total = perAccount(TOTAL_PER_ACCOUNT, services);
+    }
+
+    private static LoginRateLimiter perAccount(FailureRate rate, FeatureServices services) {
+        FailureRate unlimited = new FailureRate(Integer.MAX_VALUE, Duration.ofNanos(1));
+        return new LoginRateLimiter(
+                new AttemptLimits(unlimited, rate, unlimited, MAX_TRACKED_ACCOUNTS), services.timers()::nanos);
+    }
+
+    @Override
+    public void handle(IqRequest request) {
+        String ticket = request.element().attribute("ticket");
+        if (!(request.iq().from() instanceof FullJid from)
+                || !services.accounts().exists(from.bare().toString())
+                || (ticket == null
+                        && services.accounts().isTemporary(from.bare().toString()))) {
+            request.refuse(StanzaError.of(Condition.NOT_AUTHORIZED, "sign in, or join as a guest at /join"));
+            return;
+        }
+        String account = from.bare().toString();
+        LoginRateLimiter.Attempt attempt = wrong.begin(null);
+        if (!total.begin(null).tryAcquire(account) || !attempt.tryAcquire(account)) {
+            request.refuse(StanzaError.of(Condition.POLICY_VIOLATION, "too many attempts; wait a minute"));
+            return;
+        }
+        if (ticket != null) {
+            attempt.cancelled(); // A signature cannot be guessed.
+            admission.renew(ticket, account).thenAccept(result -> answer(request, result));
+            return;
+        }
+        JoinCredentials credentials =
+                new JoinCredentials(value(request, "call"), value(request, "passcode"), value(request, "secret"));
+        Space space = admission.find(credentials);
+        String objection = space == null ? "no such space" : admission.objection(space, credentials, account);
+        if (space == null || objection != null) {
+            log.warn("join user={} refused: {}", account, objection);
+            request.refuse(error(AdmissionResult.Reason.CREDENTIALS));
+            return;
+        }
+        attempt.cancelled();
+        admission.admit(space, account).thenAccept(result -> {
+            if (result instanceof AdmissionResult.Denied denied) {
+                log.warn("join user={} space={} refused: {}", account, space.joinId(), denied.detail());
+            } else {
+                log.info("join user={}: admitted to the space {}", account, space.joinId());
+            }
+            answer(request, result);
+        });
+    }
+
+    /** A value that is too long is cut to a length at which it still matches nothing. */
+    private static String value(IqRequest request, String name) {
+        String value = Objects.requireNonNullElse(request.element().attribute(name), "");
+        return value.substring(0, Math.min(value.length(), MAX_VALUE_CHARS + 1));
+    }
+
+    private static void answer(IqRequest request, AdmissionResult result) {
+        if (result instanceof AdmissionResult.Admitted admitted) {
+            request.answer(Element.of("call", CallsFeature.NAMESPACE)
+                    .attribute("jid", admitted.jid())
+                    .attribute("name", admitted.name())
+                    .attribute("instance", admitted.instance())
+                    .attribute("nickname", admitted.nickname())
+                    .attribute("ticket", admitted.ticket())
+                    .build());
+        } else if (result instanceof AdmissionResult.Denied denied) {
+            request.refuse(error(denied.reason()));
+        }
+    }
+
+    private static StanzaError error(AdmissionResult.Reason reason) {
+        return switch (reason) {
+            case CREDENTIALS ->
+                StanzaError.of(Condition.NOT_AUTHORIZED, "the call ID, the passcode or the ticket is wrong");
+            case FULL -> StanzaError.of(Condition.RESOURCE_CONSTRAINT, "this call is full");
+            case LOCKED -> StanzaError.of(Condition.NOT_ALLOWED, "this call is locked");
+            case REMOVED -> StanzaError.of(Condition.FORBIDDEN, "the owner has removed you from this call");
+            case ENDED -> StanzaError.of(Condition.GONE, "this call has ended");
+            case UNAVAILABLE ->
+                StanzaError.of(Condition.RECIPIENT_UNAVAILABLE, "calls cannot be joined at the moment; try again");
+        };
+    }
+}

@@ -1,0 +1,32 @@
+package org.trestle.xmpp.feature.calls.live;
+
+/** The answer to a request to join a space. */
+public sealed interface AdmissionResult {
+    /**
+     * The account may enter the call.
+     *
+     * @param jid the JID of the call
+     * @param name the name of the space
+     * @param instance identifies the process of the call bridge; it changes when the bridge restarts
+     * @param ticket a signed {@link AdmissionTicket}
+     */
+    record Admitted(String jid, String name, String instance, String nickname, String ticket)
+            implements AdmissionResult {}
+
+    /** @param detail the exact cause, for the log only */
+    record Denied(Reason reason, String detail) implements AdmissionResult {}
+
+    /** The reasons for a denial. All but the first are disclosed only to someone who has valid credentials. */
+    enum Reason {
+        /** The space does not exist, or the passcode, link or ticket is wrong. */
+        CREDENTIALS,
+        FULL,
+        LOCKED,
+        /** The owner has removed this account from the call. */
+        REMOVED,
+        /** The call to which a participant wants to return has ended. */
+        ENDED,
+        /** No call bridge can host the call, or the cluster cannot record it. */
+        UNAVAILABLE
+    }
+}
