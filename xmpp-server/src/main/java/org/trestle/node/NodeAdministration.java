@@ -258,6 +258,7 @@ final class NodeAdministration {
                         access.callBridges,
                         services.externalRelays,
                         monitoring.allAlarms,
+                        spaces,
                         timers::now),
                 services.relays,
                 new JoinRoute(

@@ -63,6 +63,7 @@ final class ApiV1Test {
                 node.callBridges(),
                 relays,
                 new AlarmCollector(node.alarms, node.cluster()),
+                node.spaces(),
                 () -> NOW);
         httpServer = new TestHttpServer(new ApiV1Route(parts, people.administrators, executor));
     }
@@ -195,7 +196,7 @@ final class ApiV1Test {
 
     @Test
     void reportsUnknownPathsAndMethods() throws Exception {
-        assertEquals(404, ask("GET", "/api/v1/coSpaces", "").statusCode());
+        assertEquals(404, ask("GET", "/api/v1/tenants", "").statusCode());
         assertEquals(404, ask("DELETE", SERVERS + "/nobody", "").statusCode());
         assertEquals(405, ask("DELETE", SERVERS, "").statusCode());
         assertEquals(405, ask("POST", "/api/v1/system/alarms", "").statusCode());

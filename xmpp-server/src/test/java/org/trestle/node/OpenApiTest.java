@@ -28,24 +28,26 @@ import org.trestle.node.web.api.CommandRoute;
 import org.trestle.node.web.api.OpenApiRoute;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.TestAdminAccounts;
+import org.trestle.node.web.v1.ApiV1OpenApiWriter;
 
 /** Tests the API as a client that knows only the OpenAPI document. */
 @Timeout(120)
 final class OpenApiTest {
     private final WebCommandExecutor executor = new WebCommandExecutor(2);
-    private TestAdminAccounts people;
+    private TestAdminAccounts accounts;
     private TestHttpServer server;
     private JsonTree document;
-    private List<ConsoleCommand<?>> verbs;
+    private List<ConsoleCommand<?>> commands;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
-        verbs = new FakeNode(data).commands().commands();
-        people = new TestAdminAccounts();
+        commands = new FakeNode(data).commands().commands();
+        accounts = new TestAdminAccounts();
         List<ConsoleCommand<?>> reached = new ArrayList<>();
-        verbs.forEach(verb -> reached.add(reached(verb)));
-        server =
-                new TestHttpServer(new OpenApiRoute(verbs), new CommandRoute(reached, people.administrators, executor));
+        commands.forEach(command -> reached.add(reached(command)));
+        server = new TestHttpServer(
+                new OpenApiRoute(commands, ApiV1OpenApiWriter::writePaths),
+                new CommandRoute(reached, accounts.administrators, executor));
         document = JsonTree.of(server.get("/api/openapi.json").body());
     }
 
@@ -53,17 +55,22 @@ final class OpenApiTest {
     void close() {
         server.close();
         executor.close();
-        people.close();
+        accounts.close();
     }
 
     /** Returns the command with a stub handler, which fails with a description of its arguments. */
-    private static <R> ConsoleCommand<R> reached(ConsoleCommand<R> verb) {
+    private static <R> ConsoleCommand<R> reached(ConsoleCommand<R> command) {
         return new ConsoleCommand<>(
-                verb.words(), verb.usage(), verb.summary(), verb.permission(), verb.result(), request -> {
+                command.words(),
+                command.usage(),
+                command.summary(),
+                command.permission(),
+                command.result(),
+                request -> {
                     int options = request.options().size();
                     throw new ConsoleException(
                             ErrorCategory.CONFLICT,
-                            verb.words() + " with " + request.arguments().size() + " arguments and " + options
+                            command.words() + " with " + request.arguments().size() + " arguments and " + options
                                     + " options");
                 });
     }
@@ -98,9 +105,25 @@ final class OpenApiTest {
     }
 
     @Test
+    void describesApiV1() {
+        JsonTree update = document.at("paths", "/api/v1/coSpaces/{id}", "put");
+        assertEquals("v1UpdateSpace", update.at("operationId").text());
+        assertEquals(Set.of("id"), query(update).keySet());
+        assertTrue(update.at("requestBody", "content", "application/x-www-form-urlencoded", "schema", "properties")
+                .members()
+                .containsKey("regenerateSecret"));
+        assertEquals(
+                Set.of("filter", "offset", "limit", "coSpaceFilter"),
+                query(document.at("paths", "/api/v1/calls", "get")).keySet());
+    }
+
+    @Test
     void everyCommandCanBeCalledFromTheDocument() throws Exception {
         Set<String> called = new HashSet<>();
         for (Map.Entry<String, JsonTree> path : document.at("paths").members().entrySet()) {
+            if (path.getKey().startsWith("/api/v1/")) {
+                continue; // These paths are not commands.
+            }
             for (Map.Entry<String, JsonTree> operation :
                     path.getValue().members().entrySet()) {
                 boolean get = operation.getKey().equals("get");
@@ -117,13 +140,13 @@ final class OpenApiTest {
                                 TestAdminAccounts.ADMIN[1]);
                 assertEquals(409, answer.statusCode(), path.getKey() + answer.body());
                 String words = path.getKey().replace("/api/v2/", "").replace('/', ' ');
-                ConsoleCommand<?> verb = verbs.stream()
+                ConsoleCommand<?> command = commands.stream()
                         .filter(each -> each.words().equals(words))
                         .findFirst()
                         .orElseThrow();
                 assertEquals(
-                        words + " with " + verb.usage().arguments().size() + " arguments and "
-                                + verb.usage().options().size() + " options",
+                        words + " with " + command.usage().arguments().size() + " arguments and "
+                                + command.usage().options().size() + " options",
                         JsonTree.of(answer.body()).at("error").text());
                 if (!get) {
                     assertEquals(
@@ -134,7 +157,7 @@ final class OpenApiTest {
                 called.add(words);
             }
         }
-        assertEquals(verbs.stream().map(ConsoleCommand::words).collect(Collectors.toSet()), called);
+        assertEquals(commands.stream().map(ConsoleCommand::words).collect(Collectors.toSet()), called);
     }
 
     private static Map<String, JsonTree> query(JsonTree operation) {

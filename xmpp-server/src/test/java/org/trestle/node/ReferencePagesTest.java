@@ -22,6 +22,7 @@ import org.trestle.node.console.Usage;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.manual.OptionReference;
 import org.trestle.node.web.api.CommandRoute;
+import org.trestle.node.web.v1.ApiV1Operation;
 import org.trestle.testing.GeneratedPage;
 import org.trestle.turn.relay.RelayCounters;
 
@@ -60,8 +61,11 @@ final class ReferencePagesTest {
         GeneratedPage page = new GeneratedPage("http-api.md", "HTTP API", """
                 Every [command](commands.md) has a route below `/api/v2` that returns the result of the command's `--json` option. A node serves
                 the complete schemas at `/api/openapi.json`. Optional fields are in square brackets.
+
+                The routes below `/api/v1` serve [scripts written for Cisco Meeting Server](../how-to/use-the-api.md#use-scripts-written-for-cisco-meeting-server).
+                Their fields are optional, except that a new call needs `coSpace` and a TURN server needs one of its addresses.
                 """);
-        page.row("Method", "Path", "Fields", "Description");
+        page.section("/api/v2").row("Method", "Path", "Fields", "Description");
         for (ConsoleCommand<?> command : commands) {
             String fields = Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
                     .map(ReferencePagesTest::field)
@@ -71,6 +75,14 @@ final class ReferencePagesTest {
                     "`" + CommandRoute.path(command) + "`",
                     fields,
                     command.summary());
+        }
+        page.section("/api/v1").row("Method", "Path", "Fields", "Description");
+        for (ApiV1Operation operation : ApiV1Operation.values()) {
+            page.row(
+                    operation.method(),
+                    "`" + operation.path() + "`",
+                    operation.fields().stream().map(name -> "`" + name + "`").collect(Collectors.joining(", ")),
+                    operation.summary());
         }
         page.verify();
     }

@@ -64,7 +64,8 @@ final class IncomingRequest {
     static IncomingRequest of(
             io.netty.handler.codec.http.HttpRequest head, HttpPeer visitor, Function<String, HttpRoute> routes) {
         String host = host(head);
-        String path = "/";
+        // If the path cannot be decoded, the raw URL selects the route, so that the error has that route's format.
+        String path = head.uri();
         Map<String, List<String>> query = Map.of();
         String bad = null;
         if (host == null) {

@@ -44,6 +44,7 @@ import org.trestle.node.web.login.LoginRoute;
 import org.trestle.node.web.pages.PageFiles;
 import org.trestle.node.web.pages.PageRoute;
 import org.trestle.node.web.pages.RelayCheckRoute;
+import org.trestle.node.web.v1.ApiV1OpenApiWriter;
 import org.trestle.node.web.v1.ApiV1Route;
 import org.trestle.node.xmpp.XmppConfig;
 import org.trestle.node.xmpp.XmppService;
@@ -120,7 +121,7 @@ public final class WebService {
         all.addAll(List.of(
                 new HealthRoute(parts.serving(), parts.accepting(), parts.clustered()),
                 new LoginRoute(parts.administrators()),
-                new OpenApiRoute(parts.commands()),
+                new OpenApiRoute(parts.commands(), ApiV1OpenApiWriter::writePaths),
                 new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
                 new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
                 new MetricsRoute(

@@ -15,8 +15,9 @@ import org.trestle.node.web.body.LazyDocument;
 public final class OpenApiRoute implements JsonRoute {
     private final LazyDocument<String> document;
 
-    public OpenApiRoute(List<ConsoleCommand<?>> verbs) {
-        this.document = new LazyDocument<>(() -> OpenApiWriter.of(verbs));
+    /** @param otherPaths writes the descriptions of the paths that are not console commands */
+    public OpenApiRoute(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
+        this.document = new LazyDocument<>(() -> OpenApiWriter.of(commands, otherPaths));
     }
 
     @Override

@@ -22,18 +22,19 @@ final class OpenApiWriter {
         this.json = json;
     }
 
-    static String of(List<ConsoleCommand<?>> verbs) {
-        return JsonResponses.object(json -> new OpenApiWriter(json).write(verbs));
+    static String of(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) {
+        return JsonResponses.object(json -> new OpenApiWriter(json).write(commands, otherPaths));
     }
 
-    private void write(List<ConsoleCommand<?>> verbs) throws IOException {
+    private void write(List<ConsoleCommand<?>> commands, JsonResponses.Members otherPaths) throws IOException {
         json.writeStringField("openapi", "3.0.3");
         json.writeObjectFieldStart("info");
         json.writeStringField("title", "Trestle");
         json.writeStringField("version", "2");
         json.writeStringField(
                 "description",
-                "All console commands. Read-only accounts can run the operations whose x-right is " + "\"look\".");
+                "All console commands under /api/v2, and the API for Cisco Meeting Server scripts under /api/v1. "
+                        + "Read-only accounts can run the operations whose x-right is \"look\".");
         json.writeEndObject();
         json.writeArrayFieldStart("servers");
         json.writeStartObject();
@@ -47,16 +48,17 @@ final class OpenApiWriter {
         json.writeEndObject();
         json.writeEndArray();
         json.writeObjectFieldStart("paths");
-        for (ConsoleCommand<?> verb : verbs) {
-            json.writeObjectFieldStart(CommandRoute.path(verb));
-            if (CommandRoute.isReadOnly(verb)) {
-                operation(verb, false);
+        for (ConsoleCommand<?> command : commands) {
+            json.writeObjectFieldStart(CommandRoute.path(command));
+            if (CommandRoute.isReadOnly(command)) {
+                operation(command, false);
             }
-            if (CommandRoute.takesBody(verb)) {
-                operation(verb, true);
+            if (CommandRoute.takesBody(command)) {
+                operation(command, true);
             }
             json.writeEndObject();
         }
+        otherPaths.write(json);
         json.writeEndObject();
         json.writeObjectFieldStart("components");
         json.writeObjectFieldStart("securitySchemes");
@@ -67,29 +69,29 @@ final class OpenApiWriter {
         json.writeEndObject();
         json.writeObjectFieldStart("schemas");
         error();
-        for (ConsoleCommand<?> verb : verbs) {
-            json.writeObjectFieldStart(name(verb) + "Result");
-            verb.result().describe(new NullableSchemaGenerator(json));
+        for (ConsoleCommand<?> command : commands) {
+            json.writeObjectFieldStart(name(command) + "Result");
+            command.result().describe(new NullableSchemaGenerator(json));
             json.writeEndObject();
-            if (CommandRoute.takesBody(verb) && !parameters(verb).isEmpty()) {
-                request(verb);
+            if (CommandRoute.takesBody(command) && !parameters(command).isEmpty()) {
+                request(command);
             }
         }
         json.writeEndObject();
         json.writeEndObject();
     }
 
-    private void operation(ConsoleCommand<?> verb, boolean post) throws IOException {
+    private void operation(ConsoleCommand<?> command, boolean post) throws IOException {
         json.writeObjectFieldStart(post ? "post" : "get");
-        String name = name(verb);
+        String name = name(command);
         String id = Character.toLowerCase(name.charAt(0)) + name.substring(1);
-        json.writeStringField("operationId", post && CommandRoute.isReadOnly(verb) ? id + "OfFiles" : id);
+        json.writeStringField("operationId", post && CommandRoute.isReadOnly(command) ? id + "OfFiles" : id);
         json.writeArrayFieldStart("tags");
-        json.writeString(verb.words().split(" ")[0]);
+        json.writeString(command.words().split(" ")[0]);
         json.writeEndArray();
-        json.writeStringField("summary", verb.summary());
-        json.writeStringField("x-right", verb.permission().name().toLowerCase(Locale.ROOT));
-        List<Usage.Parameter> parameters = parameters(verb);
+        json.writeStringField("summary", command.summary());
+        json.writeStringField("x-right", command.permission().name().toLowerCase(Locale.ROOT));
+        List<Usage.Parameter> parameters = parameters(command);
         if (post && !parameters.isEmpty()) {
             json.writeObjectFieldStart("requestBody");
             json.writeBooleanField("required", parameters.stream().anyMatch(Usage.Parameter::required));
@@ -154,18 +156,18 @@ final class OpenApiWriter {
         json.writeEndObject();
     }
 
-    private void request(ConsoleCommand<?> verb) throws IOException {
-        json.writeObjectFieldStart(name(verb) + "Request");
+    private void request(ConsoleCommand<?> command) throws IOException {
+        json.writeObjectFieldStart(name(command) + "Request");
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
-        for (Usage.Parameter parameter : parameters(verb)) {
+        for (Usage.Parameter parameter : parameters(command)) {
             json.writeObjectFieldStart(parameter.field());
             type(parameter);
             json.writeEndObject();
         }
         json.writeEndObject();
         List<Usage.Parameter> required =
-                parameters(verb).stream().filter(Usage.Parameter::required).toList();
+                parameters(command).stream().filter(Usage.Parameter::required).toList();
         if (!required.isEmpty()) { // OpenAPI 3.0 does not allow an empty list.
             json.writeArrayFieldStart("required");
             for (Usage.Parameter parameter : required) {
@@ -211,14 +213,14 @@ final class OpenApiWriter {
         }
     }
 
-    private static List<Usage.Parameter> parameters(ConsoleCommand<?> verb) {
-        return Stream.concat(verb.usage().arguments().stream(), verb.usage().options().stream())
+    private static List<Usage.Parameter> parameters(ConsoleCommand<?> command) {
+        return Stream.concat(command.usage().arguments().stream(), command.usage().options().stream())
                 .toList();
     }
 
     /** Returns the command's words in camel case, such as {@code XmppCallbridgeAddSecret}. */
-    private static String name(ConsoleCommand<?> verb) {
-        return Arrays.stream(verb.words().split("[ _-]"))
+    private static String name(ConsoleCommand<?> command) {
+        return Arrays.stream(command.words().split("[ _-]"))
                 .map(word -> word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1))
                 .collect(Collectors.joining());
     }

@@ -33,6 +33,7 @@ public final class AdminAuthenticator {
     private final LoginListener journal;
     private final HttpPasswordVerifier passwords;
     private final WebSessionStore sessions;
+    private final ErrorFormat errors;
 
     /**
      * The dependencies.
@@ -57,6 +58,20 @@ public final class AdminAuthenticator {
         this.passwords =
                 new HttpPasswordVerifier(with.mechanisms(), with.callers().operators(), with.domain(), with.journal());
         this.sessions = new WebSessionStore(with.tables(), with.serving(), with.clock());
+        this.errors = JsonResponses::error;
+    }
+
+    private AdminAuthenticator(AdminAuthenticator original, ErrorFormat errors) {
+        this.callers = original.callers;
+        this.journal = original.journal;
+        this.passwords = original.passwords;
+        this.sessions = original.sessions;
+        this.errors = errors;
+    }
+
+    /** Returns an authenticator with the same sessions and rate limits whose errors have this format instead of JSON. */
+    public AdminAuthenticator withErrorFormat(ErrorFormat format) {
+        return new AdminAuthenticator(this, format);
     }
 
     /** Runs {@code then} if the caller has the required permission, and returns an error response otherwise. */
@@ -76,7 +91,7 @@ public final class AdminAuthenticator {
         String authorization = request.header(HttpHeaderNames.AUTHORIZATION);
         String token = authorization == null ? token(request) : null;
         if (authorization == null && token == null) {
-            return HttpRoute.now(HttpPasswordVerifier.unauthorized(request, missingCredentialsMessage));
+            return HttpRoute.now(HttpPasswordVerifier.unauthorized(request, errors, missingCredentialsMessage));
         }
         if (CsrfGuard.isCrossSite(request, token != null)) {
             return HttpRoute.now(crossSiteError());
@@ -88,14 +103,14 @@ public final class AdminAuthenticator {
         if (token != null) {
             AdminPrincipal caller = loggedIn(token);
             return caller == null
-                    ? HttpRoute.now(
-                            HttpPasswordVerifier.unauthorized(request, "this session has expired; log in again"))
+                    ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
+                            request, errors, "this session has expired; log in again"))
                     : admitted.apply(caller);
         }
         String[] credentials = basic(authorization == null ? "" : authorization);
         return credentials.length < 2
                 ? HttpRoute.now(HttpPasswordVerifier.unauthorized(
-                        request, "the Authorization header must use the Basic scheme"))
+                        request, errors, "the Authorization header must use the Basic scheme"))
                 : check(request, credentials[0], credentials[1], admitted);
     }
 
@@ -104,19 +119,19 @@ public final class AdminAuthenticator {
             String user,
             String password,
             Function<AdminPrincipal, CompletionStage<HttpAnswer>> then) {
-        return passwords.check(request, user, password, account -> {
+        return passwords.check(request, user, password, errors, account -> {
             AdminPrincipal caller = callers.find(account);
             return caller != null
                     ? then.apply(caller)
-                    : HttpRoute.now(JsonResponses.error(
+                    : HttpRoute.now(errors.error(
                             HttpResponseStatus.FORBIDDEN,
                             account + " is not an administrator; to make it one, run \"xmpp admin add " + account
                                     + "\" on the console of a node"));
         });
     }
 
-    private static HttpAnswer readOnlyError(AdminPrincipal caller) {
-        return JsonResponses.error(
+    private HttpAnswer readOnlyError(AdminPrincipal caller) {
+        return errors.error(
                 HttpResponseStatus.FORBIDDEN,
                 caller.name() + " has read-only access and cannot make changes or see secrets: its role is "
                         + caller.role().label());
@@ -145,7 +160,7 @@ public final class AdminAuthenticator {
         }
         return check(request, user, password, caller -> {
             if (caller.role() == Operator.Role.API) {
-                return HttpRoute.now(JsonResponses.error(
+                return HttpRoute.now(errors.error(
                         HttpResponseStatus.FORBIDDEN,
                         caller.name() + " is an API account and must send its password with each request"));
             }
@@ -192,8 +207,8 @@ public final class AdminAuthenticator {
     /**
      * Reports a logout that was not committed. The browser discards the cookie, but a copy of it would remain valid.
      */
-    private static HttpAnswer logoutNotCommitted(HttpRequest request) {
-        return JsonResponses.error(
+    private HttpAnswer logoutNotCommitted(HttpRequest request) {
+        return errors.error(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
                         "this browser is logged out, but the cluster could not record the logout; the "
                                 + "session expires after " + WebSessionStore.LIFETIME.toHours()
@@ -212,8 +227,8 @@ public final class AdminAuthenticator {
                 : callers.find(session.jid());
     }
 
-    private static HttpAnswer crossSiteError() {
-        return JsonResponses.error(
+    private HttpAnswer crossSiteError() {
+        return errors.error(
                 HttpResponseStatus.FORBIDDEN,
                 "this may be a cross-site request; scripts must add the header \"X-Trestle: 1\"");
     }

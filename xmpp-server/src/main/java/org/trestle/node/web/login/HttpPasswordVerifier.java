@@ -22,7 +22,6 @@ import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.node.web.body.JsonResponses;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stream.LoginListener;
 
@@ -39,7 +38,7 @@ final class HttpPasswordVerifier {
     private record LoginCredentials(InetAddress from, String domain, String local, String password) {
         @Override
         public String toString() {
-            return "Shown[" + local + "]";
+            return "LoginCredentials[" + local + "]";
         }
     }
 
@@ -58,7 +57,11 @@ final class HttpPasswordVerifier {
      * primary domain.
      */
     CompletionStage<HttpAnswer> check(
-            HttpRequest request, String user, String password, Function<String, CompletionStage<HttpAnswer>> then) {
+            HttpRequest request,
+            String user,
+            String password,
+            ErrorFormat errors,
+            Function<String, CompletionStage<HttpAnswer>> then) {
         Jid jid = Jid.parse(user);
         String local = jid == null || jid.local() == null ? user : jid.local();
         String accountDomain = jid == null || jid.local() == null ? accountDomain(user) : jid.domain();
@@ -68,7 +71,7 @@ final class HttpPasswordVerifier {
                 return then.apply(
                         accountDomain.isEmpty() ? success.username() : success.username() + "@" + accountDomain);
             }
-            return HttpRoute.now(refused(request, step));
+            return HttpRoute.now(refused(request, step, errors));
         });
     }
 
@@ -97,18 +100,18 @@ final class HttpPasswordVerifier {
         return fresh;
     }
 
-    private HttpAnswer refused(HttpRequest request, SaslStep step) {
+    private HttpAnswer refused(HttpRequest request, SaslStep step, ErrorFormat errors) {
         if (!(step instanceof SaslStep.Failure failure)) {
-            return unauthorized(request, "the user name or the password is wrong");
+            return unauthorized(request, errors, "the user name or the password is wrong");
         }
         LoginRefusal cause = failure.cause();
         String detail = cause.description().isEmpty() ? failure.text() : cause.description();
         journal.refused(request.client(), failure.account(), cause.label(), detail + " (HTTPS)");
         return switch (cause) {
-            case TOO_MANY_FAILURES -> JsonResponses.error(HttpResponseStatus.TOO_MANY_REQUESTS, failure.text());
-            case UNAVAILABLE -> JsonResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE, failure.text());
-            case DISABLED, EXPIRED -> JsonResponses.error(HttpResponseStatus.FORBIDDEN, failure.text());
-            default -> unauthorized(request, LoginRefusal.WRONG_PASSWORD.peerText());
+            case TOO_MANY_FAILURES -> errors.error(HttpResponseStatus.TOO_MANY_REQUESTS, failure.text());
+            case UNAVAILABLE -> errors.error(HttpResponseStatus.SERVICE_UNAVAILABLE, failure.text());
+            case DISABLED, EXPIRED -> errors.error(HttpResponseStatus.FORBIDDEN, failure.text());
+            default -> unauthorized(request, errors, LoginRefusal.WRONG_PASSWORD.peerText());
         };
     }
 
@@ -116,8 +119,8 @@ final class HttpPasswordVerifier {
      * Returns a 401 response. The WWW-Authenticate header is omitted for Trestle's own pages, which have a login form,
      * because it would make the browser open a password dialog.
      */
-    static HttpAnswer unauthorized(HttpRequest request, String message) {
-        HttpAnswer answer = JsonResponses.error(HttpResponseStatus.UNAUTHORIZED, message);
+    static HttpAnswer unauthorized(HttpRequest request, ErrorFormat errors, String message) {
+        HttpAnswer answer = errors.error(HttpResponseStatus.UNAUTHORIZED, message);
         return request.header(CsrfGuard.CSRF_HEADER) != null
                 ? answer
                 : answer.with(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"Trestle\", charset=\"UTF-8\"");

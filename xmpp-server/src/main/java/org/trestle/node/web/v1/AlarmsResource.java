@@ -1,6 +1,5 @@
 package org.trestle.node.web.v1;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
@@ -11,26 +10,20 @@ import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.xml.Element;
 
 /** The {@code system/alarms} resource, which lists the alarms of all nodes. */
-final class AlarmsResource implements ApiV1Route.Resource {
+final class AlarmsResource {
     private final AlarmCollector alarms;
 
     AlarmsResource(AlarmCollector alarms) {
         this.alarms = alarms;
     }
 
-    @Override
-    public HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException {
-        if (!request.method().equals("GET")) {
-            throw ApiV1Route.wrongMethod(request);
-        }
-        return XmlResponses.answer(
-                HttpResponseStatus.OK,
-                request.list(
-                        "alarms", alarms.now(), seen -> seen.active().alarm().type(), AlarmsResource::element));
+    HttpAnswer list(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        return XmlResponses.ok(request.list(
+                "alarms", alarms.now(), reported -> reported.active().alarm().type(), AlarmsResource::element));
     }
 
-    private static Element element(ReportedAlarm seen) {
-        ActiveAlarm active = seen.active();
+    private static Element element(ReportedAlarm reported) {
+        ActiveAlarm active = reported.active();
         Alarm alarm = active.alarm();
         Element.Builder element = XmlResponses.of("alarm")
                 .attribute("id", active.id())
@@ -40,10 +33,10 @@ final class AlarmsResource implements ApiV1Route.Resource {
         if (alarm.type().equals(Alarm.RELAY_UNAVAILABLE)) {
             element.child("turnServer", alarm.about());
         }
-        if (!seen.node().isEmpty()) {
-            element.child("node", TerminalEscaper.of(seen.node()));
+        if (!reported.node().isEmpty()) {
+            element.child("node", TerminalEscaper.of(reported.node()));
         }
-        return element.child("description", TerminalEscaper.of(seen.description()))
+        return element.child("description", TerminalEscaper.of(reported.description()))
                 .child("cure", TerminalEscaper.of(alarm.remedy()))
                 .build();
     }

@@ -1,10 +1,14 @@
 package org.trestle.node.web.v1;
 
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
+import org.trestle.xmpp.feature.calls.space.SpaceException;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
 import org.trestle.xmpp.xml.Element;
 
 /** An error that is returned as a {@code failureDetails} element. */
@@ -13,11 +17,36 @@ final class ApiV1Exception extends Exception {
 
     private final transient HttpResponseStatus status;
     private final transient Element.Builder detail;
+    private final @Nullable String allowedMethods;
 
     private ApiV1Exception(HttpResponseStatus status, Element.Builder detail, String message) {
+        this(status, detail, message, null);
+    }
+
+    private ApiV1Exception(
+            HttpResponseStatus status, Element.Builder detail, String message, @Nullable String allowedMethods) {
         super(message);
+        this.allowedMethods = allowedMethods;
         this.status = status;
         this.detail = detail;
+    }
+
+    /** @param error the name of the machine-readable element */
+    static ApiV1Exception of(HttpResponseStatus status, String error, String message) {
+        return new ApiV1Exception(status, XmlResponses.of(error), message);
+    }
+
+    /** @param error the name of the machine-readable element, which is specific to the type of the missing object */
+    static ApiV1Exception missing(String error, String message) {
+        return of(HttpResponseStatus.NOT_FOUND, error, message);
+    }
+
+    static ApiV1Exception wrongMethod(String method, String allowedMethods) {
+        return new ApiV1Exception(
+                HttpResponseStatus.METHOD_NOT_ALLOWED,
+                XmlResponses.of("invalidOperation"),
+                method + " is not allowed for this URL; use " + allowedMethods,
+                allowedMethods);
     }
 
     /** Returns the error for an unknown ID or path. */
@@ -40,7 +69,11 @@ final class ApiV1Exception extends Exception {
         return new ApiV1Exception(status, XmlResponses.of("invalidOperation"), message);
     }
 
-    static ApiV1Exception of(ConsoleException refused) {
+    /** Converts the failure of a change that {@code operation} attempted. */
+    static ApiV1Exception of(ConsoleException refused, ApiV1Operation operation) {
+        if (refused.getCause() instanceof SpaceException cause) {
+            return of(cause, operation);
+        }
         String message = String.valueOf(refused.getMessage());
         if (refused.category() == ErrorCategory.MISSING) {
             return unrecognized();
@@ -54,16 +87,40 @@ final class ApiV1Exception extends Exception {
                         message);
     }
 
+    private static ApiV1Exception of(SpaceException refused, ApiV1Operation operation) {
+        String message = String.valueOf(refused.getMessage());
+        String field = refused.field();
+        if (field != null && refused.category() == ErrorCategory.CONFLICT) {
+            String error = field.equals(SpaceField.CALL_ID.apiName()) ? "duplicateCoSpaceId" : "duplicateCoSpaceUri";
+            return of(HttpResponseStatus.BAD_REQUEST, error, message);
+        }
+        if (field != null) {
+            return parameter(field, "valueInvalid", message);
+        }
+        return switch (refused.category()) {
+            case MISSING ->
+                missing(
+                        operation == ApiV1Operation.UPDATE_SPACE || operation == ApiV1Operation.DELETE_SPACE
+                                ? SpacesResource.MISSING
+                                : CallsResource.MISSING,
+                        message);
+            case BUSY -> operation(HttpResponseStatus.SERVICE_UNAVAILABLE, message);
+            case CONFLICT -> operation(HttpResponseStatus.CONFLICT, message);
+            case INVALID, FORBIDDEN -> operation(HttpResponseStatus.BAD_REQUEST, message);
+        };
+    }
+
     static ApiV1Exception busy(String message) {
         return new ApiV1Exception(HttpResponseStatus.SERVICE_UNAVAILABLE, XmlResponses.of("databaseNotReady"), message);
     }
 
     /** Returns the response, with the machine-readable element first and the description after it. */
     HttpAnswer answer() {
-        return XmlResponses.answer(
+        HttpAnswer answer = XmlResponses.answer(
                 status,
                 XmlResponses.of("failureDetails")
                         .child(detail.build())
                         .child("description", TerminalEscaper.of(String.valueOf(getMessage()))));
+        return allowedMethods == null ? answer : answer.with(HttpHeaderNames.ALLOW, allowedMethods);
     }
 }

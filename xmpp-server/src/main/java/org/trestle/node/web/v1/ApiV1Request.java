@@ -5,9 +5,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.trestle.net.http.HttpRequest;
+import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.web.body.RequestBodyParser;
+import org.trestle.node.web.login.AdminPrincipal;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -15,12 +20,23 @@ import org.trestle.xmpp.xml.Element;
  *
  * @param path the path segments after {@code /api/v1/}
  * @param form the fields of the body
+ * @param maySeeSecrets whether the response may contain passcodes and link secrets
  */
-record ApiV1Request(HttpRequest request, List<String> path, Map<String, String> form) {
+record ApiV1Request(
+        HttpRequest request,
+        ApiV1Operation operation,
+        List<String> path,
+        Map<String, String> form,
+        boolean maySeeSecrets) {
     /** The maximum number of list items in one response. */
     private static final int MAX_PAGE_SIZE = 50;
 
-    static ApiV1Request of(HttpRequest request, String subPath) throws ApiV1Exception {
+    static ApiV1Request of(HttpRequest request, AdminPrincipal caller) throws ApiV1Exception {
+        String subPath = request.path().startsWith(ApiV1Route.PREFIX)
+                ? request.path().substring(ApiV1Route.PREFIX.length())
+                : "";
+        List<String> path = List.of(subPath.split("/"));
+        ApiV1Operation operation = ApiV1Operation.of(request.method(), path);
         Map<String, String> form = new LinkedHashMap<>();
         try {
             for (Map.Entry<String, List<String>> field :
@@ -34,11 +50,70 @@ record ApiV1Request(HttpRequest request, List<String> path, Map<String, String> 
         } catch (IllegalArgumentException unreadable) {
             throw ApiV1Exception.operation(HttpResponseStatus.BAD_REQUEST, String.valueOf(unreadable.getMessage()));
         }
-        return new ApiV1Request(request, List.of(subPath.split("/")), form);
+        return new ApiV1Request(
+                request, operation, path, form, caller.right().covers(ConsoleCommand.Permission.CHANGE));
     }
 
-    String method() {
-        return request.method();
+    /** Returns the ID in the path. The operation must address one object. */
+    String id() {
+        return path.get(1);
+    }
+
+    /** Returns the ID in the path as a UUID is stored, which is in lower case. */
+    String uuid() {
+        return id().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Returns the form fields, after checking that the operation accepts each of them.
+     *
+     * @param unsupported fields of Cisco Meeting Server that Trestle lacks. Scripts send them with an empty value to unset
+     *     them, so only other values are refused
+     */
+    Map<String, String> fields(Set<String> unsupported) throws ApiV1Exception {
+        for (String name : request.query().keySet()) {
+            if (operation.fields().contains(name) || unsupported.contains(name)) {
+                throw ApiV1Exception.parameter(
+                        name, "unrecognizedParameter", "send this field in the request body, not in the URL");
+            }
+        }
+        Map<String, String> accepted = new LinkedHashMap<>();
+        for (Map.Entry<String, String> field : form.entrySet()) {
+            String name = field.getKey();
+            if (operation.fields().contains(name)) {
+                accepted.put(name, field.getValue());
+            } else if (!unsupported.contains(name)) {
+                throw ApiV1Exception.parameter(
+                        name,
+                        "unrecognizedParameter",
+                        "the body must be a URL-encoded form with only these fields: "
+                                + String.join(", ", operation.fields()));
+            } else if (!field.getValue().isBlank()) {
+                throw ApiV1Exception.parameter(
+                        name,
+                        "valueInvalid",
+                        "Trestle does not support " + name + "; omit the field or leave it empty");
+            }
+        }
+        return accepted;
+    }
+
+    /** Returns a Boolean form field in any letter case. The result is empty if the field is absent or empty. */
+    Optional<Boolean> flag(String name) throws ApiV1Exception {
+        return switch (form.getOrDefault(name, "").strip().toLowerCase(Locale.ROOT)) {
+            case "" -> Optional.empty();
+            case "true" -> Optional.of(true);
+            case "false" -> Optional.of(false);
+            default -> throw ApiV1Exception.parameter(name, "valueInvalid", "the value must be true or false");
+        };
+    }
+
+    /**
+     * Returns whether any of these query parameters has a value. A filter on something that Trestle lacks, such as a tenant,
+     * must select nothing; otherwise a script that deletes the spaces of one tenant would delete all spaces.
+     */
+    boolean filtersBy(String... parameters) {
+        return Stream.of(parameters).map(request::parameter).anyMatch(value -> value != null && !value.isEmpty());
     }
 
     /**

@@ -2,8 +2,9 @@ package org.trestle.node.web.v1;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
-import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,9 +17,11 @@ import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.AdminAuthenticator;
+import org.trestle.node.web.login.AdminPrincipal;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** Serves {@code /api/v1/…} to administrators. */
@@ -30,7 +33,12 @@ public final class ApiV1Route implements HttpRoute {
 
     private final AdminAuthenticator administrators;
     private final WebCommandExecutor executor;
-    private final Map<String, Resource> resources;
+    private final SpacesResource spaces;
+    private final CallsResource calls;
+    private final WebBridgesResource webBridges;
+    private final TurnServersResource turnServers;
+    private final XmppConfigurationResource xmpp;
+    private final AlarmsResource alarms;
 
     /** The dependencies of the API. */
     public record Parts(
@@ -39,28 +47,24 @@ public final class ApiV1Route implements HttpRoute {
             CallBridges callBridges,
             ExternalTurnServerStore relays,
             AlarmCollector alarms,
+            SpaceServices spaces,
             Supplier<Instant> clock) {}
 
-    /** Handles one path and the paths below it. It may block. */
-    interface Resource {
-        HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException;
-    }
-
-    public ApiV1Route(Parts with, AdminAuthenticator administrators, WebCommandExecutor executor) {
-        this.administrators = administrators;
+    public ApiV1Route(Parts dependencies, AdminAuthenticator administrators, WebCommandExecutor executor) {
+        this.administrators = administrators.withErrorFormat(ApiV1Route::failure);
         this.executor = executor;
-        this.resources = Map.of(
-                TurnServersResource.NAME,
-                new TurnServersResource(with.relays(), with.clock()),
-                "system/configuration/xmpp",
-                new XmppConfigurationResource(with.cluster(), with.settings(), with.callBridges()),
-                "system/alarms",
-                new AlarmsResource(with.alarms()));
+        this.spaces = new SpacesResource(dependencies.spaces());
+        this.calls = new CallsResource(dependencies.spaces());
+        this.webBridges = new WebBridgesResource(dependencies.spaces());
+        this.turnServers = new TurnServersResource(dependencies.relays(), dependencies.clock());
+        this.xmpp = new XmppConfigurationResource(
+                dependencies.cluster(), dependencies.settings(), dependencies.callBridges());
+        this.alarms = new AlarmsResource(dependencies.alarms());
     }
 
     @Override
     public boolean serves(String path) {
-        return path.startsWith(PREFIX);
+        return (path + "/").startsWith(PREFIX);
     }
 
     @Override
@@ -70,13 +74,16 @@ public final class ApiV1Route implements HttpRoute {
 
     @Override
     public HttpAnswer refusal(HttpResponseStatus status, String why) {
-        return ApiV1Exception.operation(status, why).answer();
+        return failure(status, why);
+    }
+
+    private static HttpAnswer failure(HttpResponseStatus status, String message) {
+        return ApiV1Exception.operation(status, message).answer();
     }
 
     @Override
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-        ConsoleCommand.Permission needed =
-                request.method().equals("GET") ? ConsoleCommand.Permission.LOOK : ConsoleCommand.Permission.CHANGE;
+        ConsoleCommand.Permission needed = ApiV1Operation.permission(request.method());
         return administrators.authorize(request, needed, caller -> {
             if (needed == ConsoleCommand.Permission.CHANGE) {
                 log.info(
@@ -86,32 +93,59 @@ public final class ApiV1Route implements HttpRoute {
                         request.method(),
                         TerminalEscaper.of(request.path()));
             }
-            return executor.run(needed, () -> run(request))
-                    .exceptionally(full -> ApiV1Exception.busy(
-                                    "too many requests are running on this node; try again in a moment")
-                            .answer());
+            CompletionStage<HttpAnswer> response = executor.run(needed, () -> run(request, caller));
+            return response.exceptionallyCompose(ApiV1Route::busyIfRejected);
         });
     }
 
-    private HttpAnswer run(HttpRequest request) {
+    /** Any other failure is an internal error, which the server logs and answers with status 500. */
+    private static CompletionStage<HttpAnswer> busyIfRejected(Throwable failure) {
+        return failure instanceof RejectedExecutionException
+                ? HttpRoute.now(ApiV1Exception.busy("too many requests are running on this node; try again in a moment")
+                        .answer())
+                : CompletableFuture.failedFuture(failure);
+    }
+
+    /** Runs on the executor, because a change blocks until it is committed. */
+    private HttpAnswer run(HttpRequest request, AdminPrincipal caller) {
         try {
-            String subPath = request.path().substring(PREFIX.length());
-            ApiV1Request read = ApiV1Request.of(request, subPath);
-            boolean isRelay = subPath.startsWith(TurnServersResource.NAME + "/");
-            Resource resource = resources.get(isRelay ? TurnServersResource.NAME : subPath);
-            if (resource == null) {
-                throw ApiV1Exception.unrecognized();
+            ApiV1Request parsed = ApiV1Request.of(request, caller);
+            try {
+                return dispatch(parsed);
+            } catch (ConsoleException refused) {
+                throw ApiV1Exception.of(refused, parsed.operation());
             }
-            return resource.answer(read);
         } catch (ApiV1Exception failure) {
             return failure.answer();
-        } catch (ConsoleException refused) {
-            return ApiV1Exception.of(refused).answer();
         }
     }
 
-    static ApiV1Exception wrongMethod(ApiV1Request request) {
-        return ApiV1Exception.operation(
-                HttpResponseStatus.METHOD_NOT_ALLOWED, request.method() + " is not allowed for this URL");
+    private HttpAnswer dispatch(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        return switch (request.operation()) {
+            case LIST_SPACES -> spaces.list(request);
+            case CREATE_SPACE -> spaces.create(request);
+            case GET_SPACE -> spaces.get(request);
+            case UPDATE_SPACE -> spaces.update(request);
+            case DELETE_SPACE -> spaces.delete(request);
+            case LIST_CALLS -> calls.list(request);
+            case START_CALL -> calls.start(request);
+            case GET_CALL -> calls.get(request);
+            case UPDATE_CALL -> calls.update(request);
+            case END_CALL -> calls.end(request);
+            case LIST_WEB_BRIDGES -> webBridges.list(request);
+            case CREATE_WEB_BRIDGE -> webBridges.create(request);
+            case GET_WEB_BRIDGE -> webBridges.get(request);
+            case UPDATE_WEB_BRIDGE -> webBridges.update(request);
+            case GET_WEB_BRIDGE_STATUS -> webBridges.status(request);
+            case LIST_TURN_SERVERS -> turnServers.list(request);
+            case CREATE_TURN_SERVER -> turnServers.create(request);
+            case GET_TURN_SERVER -> turnServers.get(request);
+            case UPDATE_TURN_SERVER -> turnServers.update(request);
+            case DELETE_TURN_SERVER -> turnServers.delete(request);
+            case GET_TURN_SERVER_STATUS -> turnServers.status(request);
+            case GET_XMPP_CONFIGURATION -> xmpp.get();
+            case UPDATE_XMPP_CONFIGURATION, POST_XMPP_CONFIGURATION -> xmpp.update(request);
+            case LIST_ALARMS -> alarms.list(request);
+        };
     }
 }

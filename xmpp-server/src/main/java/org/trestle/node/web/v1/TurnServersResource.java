@@ -1,11 +1,9 @@
 package org.trestle.node.web.v1;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -20,8 +18,8 @@ import org.trestle.turn.stun.TransportAddress;
 import org.trestle.xmpp.xml.Element;
 
 /** The {@code turnServers} resource, which manages external TURN servers. */
-final class TurnServersResource implements ApiV1Route.Resource {
-    static final String NAME = "turnServers";
+final class TurnServersResource {
+    private static final String NAME = "turnServers";
 
     private final ExternalTurnServerStore relays;
     private final Supplier<Instant> clock;
@@ -31,67 +29,56 @@ final class TurnServersResource implements ApiV1Route.Resource {
         this.clock = clock;
     }
 
-    @Override
-    public HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException {
-        List<String> path = request.path();
-        if (path.size() == 1) {
-            return switch (request.method()) {
-                case "GET" -> list(request);
-                case "POST" -> create(request);
-                default -> throw ApiV1Route.wrongMethod(request);
-            };
-        }
-        ExternalTurnServer relay = relays.find(path.get(1));
-        if (relay == null
-                || path.size() > 3
-                || (path.size() == 3 && !path.get(2).equals("status"))) {
+    HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
+        return XmlResponses.ok(details(existing(request)));
+    }
+
+    HttpAnswer status(ApiV1Request request) throws ApiV1Exception {
+        return XmlResponses.ok(probe(existing(request)));
+    }
+
+    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        ExternalTurnServer relay = existing(request);
+        Map<Field, String> changes = fields(request);
+        Map<Field, String> after = new EnumMap<>(Field.class);
+        after.putAll(relay.values());
+        after.putAll(changes);
+        requireAddress(after);
+        done(relays.change(relay.id(), changes));
+        return XmlResponses.done();
+    }
+
+    HttpAnswer delete(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        done(relays.delete(existing(request).id()));
+        return XmlResponses.done();
+    }
+
+    private ExternalTurnServer existing(ApiV1Request request) throws ApiV1Exception {
+        ExternalTurnServer relay = relays.find(request.id());
+        if (relay == null) {
             throw ApiV1Exception.unrecognized();
         }
-        if (path.size() == 3) {
-            if (!request.method().equals("GET")) {
-                throw ApiV1Route.wrongMethod(request);
-            }
-            return XmlResponses.answer(HttpResponseStatus.OK, status(relay));
-        }
-        return switch (request.method()) {
-            case "GET" -> XmlResponses.answer(HttpResponseStatus.OK, details(relay));
-            case "PUT" -> {
-                Map<Field, String> changes = fields(request);
-                Map<Field, String> after = new EnumMap<>(Field.class);
-                after.putAll(relay.values());
-                after.putAll(changes);
-                requireAddress(after);
-                done(relays.change(relay.id(), changes));
-                yield XmlResponses.done();
-            }
-            case "DELETE" -> {
-                done(relays.delete(relay.id()));
-                yield XmlResponses.done();
-            }
-            default -> throw ApiV1Route.wrongMethod(request);
-        };
+        return relay;
     }
 
     private static <T> T done(CompletionStage<T> change) throws ConsoleException {
         return Await.done(change, Duration.ofSeconds(30));
     }
 
-    private HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
-        return XmlResponses.answer(
-                HttpResponseStatus.OK,
-                request.list(
-                        NAME,
-                        relays.list(),
-                        relay -> relay.value(Field.SERVER_ADDRESS) + " " + relay.value(Field.CLIENT_ADDRESS),
-                        relay -> addresses(relay).build()));
+    HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+        return XmlResponses.ok(request.list(
+                NAME,
+                relays.list(),
+                relay -> relay.value(Field.SERVER_ADDRESS) + " " + relay.value(Field.CLIENT_ADDRESS),
+                relay -> addresses(relay).build()));
     }
 
-    private HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+    HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         Map<Field, String> values = fields(request);
         values.values().removeIf(String::isEmpty);
         requireAddress(values);
         ExternalTurnServer relay = done(relays.add(values));
-        return XmlResponses.done().with("Location", ApiV1Route.PREFIX + NAME + "/" + relay.id());
+        return XmlResponses.created(NAME, relay.id());
     }
 
     /** Requires at least one of the two addresses, since each is the default for the other. */
@@ -145,7 +132,7 @@ final class TurnServersResource implements ApiV1Route.Resource {
         return element;
     }
 
-    private Element.Builder status(ExternalTurnServer relay) {
+    private Element.Builder probe(ExternalTurnServer relay) {
         ExternalTurnServerStatus condition = relays.condition(relay, clock.get());
         Element.Builder element =
                 XmlResponses.of("turnServer").child("status", condition.status().apiName());

@@ -21,6 +21,15 @@ final class XmlResponses {
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
+    static HttpAnswer ok(Element.Builder root) {
+        return answer(HttpResponseStatus.OK, root);
+    }
+
+    /** Returns the response to a POST. Its status is 200 rather than 201, as existing scripts expect. */
+    static HttpAnswer created(String collection, String id) {
+        return done().with("Location", ApiV1Route.PREFIX + collection + "/" + id);
+    }
+
     static HttpAnswer done() {
         return HttpAnswer.of(HttpResponseStatus.OK, "text/xml; charset=utf-8", "")
                 .with(HttpHeaderNames.CACHE_CONTROL, "no-store");

@@ -1,7 +1,7 @@
 package org.trestle.node.web.v1;
 
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -17,17 +17,17 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The {@code system/configuration/xmpp} resource. In the older product, it tells a call bridge how to reach its XMPP
+ * The {@code system/configuration/xmpp} resource. In Cisco Meeting Server, it tells a call bridge how to reach its XMPP
  * server. Trestle is that server, so setting a call bridge's name and secret here allows the bridge to connect.
  */
-final class XmppConfigurationResource implements ApiV1Route.Resource {
+final class XmppConfigurationResource {
     static final String NAME = "xmpp";
     private static final String TABLE = "older-api";
     private static final String UNIQUE_NAME = "uniqueName";
     private static final String DOMAIN = "domain";
     private static final String ADDRESS = "serverAddressOverride";
     private static final String SECRET = "sharedSecret";
-    private static final Set<String> FIELDS = Set.of(UNIQUE_NAME, DOMAIN, ADDRESS, SECRET);
+    static final List<String> FIELDS = List.of(UNIQUE_NAME, DOMAIN, ADDRESS, SECRET);
 
     private final Cluster cluster;
     private final SharedSettings settings;
@@ -39,22 +39,16 @@ final class XmppConfigurationResource implements ApiV1Route.Resource {
         this.callBridges = callBridges;
     }
 
-    @Override
-    public HttpAnswer answer(ApiV1Request request) throws ApiV1Exception, ConsoleException {
-        return switch (request.method()) {
-            case "GET" ->
-                XmlResponses.answer(
-                        HttpResponseStatus.OK,
-                        XmlResponses.of(NAME)
-                                .child(UNIQUE_NAME, stored(UNIQUE_NAME))
-                                .child(DOMAIN, domain())
-                                .child(ADDRESS, stored(ADDRESS)));
-            case "PUT", "POST" -> {
-                change(request.form());
-                yield XmlResponses.done();
-            }
-            default -> throw ApiV1Route.wrongMethod(request);
-        };
+    HttpAnswer get() {
+        return XmlResponses.ok(XmlResponses.of(NAME)
+                .child(UNIQUE_NAME, stored(UNIQUE_NAME))
+                .child(DOMAIN, domain())
+                .child(ADDRESS, stored(ADDRESS)));
+    }
+
+    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        change(request.form());
+        return XmlResponses.done();
     }
 
     private String stored(String name) {

@@ -1,0 +1,118 @@
+package org.trestle.node.web.v1;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.node.console.Await;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.SpaceServices;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.xml.Element;
+
+/** The {@code calls} resource, which shows and controls the live calls in spaces. */
+final class CallsResource {
+    static final String SPACE = "coSpace";
+    static final String SPACE_FILTER = "coSpaceFilter";
+    static final String LOCKED = "locked";
+    static final String MISSING = "callDoesNotExist";
+
+    private static final String NAME = "calls";
+
+    private final SpaceServices services;
+
+    CallsResource(SpaceServices services) {
+        this.services = services;
+    }
+
+    HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+        List<LiveCall> calls =
+                request.filtersBy("tenantFilter") ? List.of() : services.calls().list();
+        if (request.filtersBy(SPACE_FILTER)) {
+            String space = request.request().parameter(SPACE_FILTER);
+            calls = calls.stream()
+                    .filter(call -> call.space().equalsIgnoreCase(space))
+                    .toList();
+        }
+        return XmlResponses.ok(
+                request.list(NAME, calls, this::name, call -> summary(call).build()));
+    }
+
+    HttpAnswer start(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        String space = request.fields(Set.of()).getOrDefault(SPACE, "").strip().toLowerCase(Locale.ROOT);
+        Optional<Boolean> locked = request.flag(LOCKED);
+        if (space.isEmpty()) {
+            throw ApiV1Exception.parameter(SPACE, "valueMissing", "a call requires the ID of its space");
+        }
+        if (services.spaces().find(space) == null) {
+            throw ApiV1Exception.of(
+                    HttpResponseStatus.BAD_REQUEST,
+                    SpacesResource.MISSING,
+                    "there is no space with this ID; GET /api/v1/coSpaces lists the IDs");
+        }
+        LiveCall call =
+                Await.appliedEverywhere(services.cluster(), services.calls().start(space));
+        lock(call, locked);
+        return XmlResponses.created(NAME, call.id());
+    }
+
+    /** Each participant has exactly one call leg, and one bridge hosts all participants, so none of them is remote. */
+    HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
+        LiveCall call = existing(request);
+        long seconds =
+                Duration.between(call.started(), services.clock().instant()).toSeconds();
+        String participants = Integer.toString(call.members().size());
+        return XmlResponses.ok(summary(call)
+                .child("durationSeconds", Long.toString(Math.max(0, seconds)))
+                .child("numCallLegs", participants)
+                .child("maxCallLegs", Integer.toString(call.peak()))
+                .child("numParticipantsLocal", participants)
+                .child("numParticipantsRemote", "0")
+                .child(LOCKED, Boolean.toString(call.locked())));
+    }
+
+    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        LiveCall call = existing(request);
+        request.fields(Set.of());
+        lock(call, request.flag(LOCKED));
+        return XmlResponses.done();
+    }
+
+    HttpAnswer end(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        Await.appliedEverywhere(services.cluster(), services.calls().end(existing(request)));
+        return XmlResponses.done();
+    }
+
+    private void lock(LiveCall call, Optional<Boolean> locked) throws ConsoleException {
+        if (locked.isPresent()) {
+            Await.appliedEverywhere(services.cluster(), services.calls().lock(call, locked.get()));
+        }
+    }
+
+    private LiveCall existing(ApiV1Request request) throws ApiV1Exception {
+        LiveCall call = services.calls().find(request.uuid());
+        if (call == null) {
+            throw ApiV1Exception.missing(MISSING, "there is no live call with this ID");
+        }
+        return call;
+    }
+
+    /** The call of a deleted space is listed without a name until its bridge ends it. */
+    private String name(LiveCall call) {
+        Space space = services.spaces().find(call.space());
+        return space == null ? "" : space.displayName();
+    }
+
+    /** The correlator identifies a call across bridges. The ID does that already, so both have the same value. */
+    private Element.Builder summary(LiveCall call) {
+        return XmlResponses.of("call")
+                .attribute("id", call.id())
+                .child("name", name(call))
+                .child(SPACE, call.space())
+                .child("callCorrelator", call.id());
+    }
+}

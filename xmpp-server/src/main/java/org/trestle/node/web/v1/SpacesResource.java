@@ -1,0 +1,135 @@
+package org.trestle.node.web.v1;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.node.console.Await;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.SpaceServices;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.SpaceStore.Generate;
+import org.trestle.xmpp.xml.Element;
+
+/** The {@code coSpaces} resource, which manages spaces. */
+final class SpacesResource {
+    static final String REQUIRE_CALL_ID = "requireCallId";
+    static final String REGENERATE_SECRET = "regenerateSecret";
+    static final String MISSING = "coSpaceDoesNotExist";
+
+    private static final String NAME = "coSpaces";
+
+    /** These fields can imply access rules that Trestle would not enforce, so a value is refused rather than ignored. */
+    private static final Set<String> UNSUPPORTED =
+            Set.of("tenant", "callProfile", "callLegProfile", "callBrandingProfile");
+
+    /** The fields that a list shows and that its filter searches. None of them is a secret. */
+    private static final List<SpaceField> LISTED =
+            List.of(SpaceField.NAME, SpaceField.URI, SpaceField.SECONDARY_URI, SpaceField.CALL_ID);
+
+    private final SpaceServices services;
+
+    SpacesResource(SpaceServices services) {
+        this.services = services;
+    }
+
+    HttpAnswer list(ApiV1Request request) throws ApiV1Exception {
+        List<Space> spaces = request.filtersBy("tenantFilter", "callLegProfileFilter")
+                ? List.of()
+                : services.spaces().list();
+        return XmlResponses.ok(request.list(
+                NAME,
+                spaces,
+                SpacesResource::searchText,
+                space -> summary(space).build()));
+    }
+
+    HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        Map<SpaceField, String> values = values(request);
+        Space space =
+                Await.appliedEverywhere(services.cluster(), services.spaces().add(values, generate(request)));
+        return XmlResponses.created(NAME, space.id());
+    }
+
+    HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
+        Space space = existing(request);
+        Element.Builder element = summary(space);
+        for (SpaceField field : SpaceField.values()) {
+            String value = switch (field) {
+                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // The summary contains them.
+                case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
+                case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
+                case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);
+            };
+            if (value != null) {
+                element.child(field.apiName(), value);
+            }
+        }
+        return XmlResponses.ok(element);
+    }
+
+    HttpAnswer update(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        String id = existing(request).id();
+        Map<SpaceField, String> changes = values(request);
+        Await.appliedEverywhere(services.cluster(), services.spaces().change(id, changes, generate(request)));
+        return XmlResponses.done();
+    }
+
+    HttpAnswer delete(ApiV1Request request) throws ApiV1Exception, ConsoleException {
+        Await.appliedEverywhere(
+                services.cluster(), services.spaces().delete(existing(request).id()));
+        return XmlResponses.done();
+    }
+
+    private Space existing(ApiV1Request request) throws ApiV1Exception {
+        Space space = services.spaces().find(request.uuid());
+        if (space == null) {
+            throw ApiV1Exception.missing(MISSING, "there is no space with this ID");
+        }
+        return space;
+    }
+
+    private static Map<SpaceField, String> values(ApiV1Request request) throws ApiV1Exception {
+        Map<SpaceField, String> values = new EnumMap<>(SpaceField.class);
+        request.fields(UNSUPPORTED).forEach((name, value) -> {
+            SpaceField field = SpaceField.of(name);
+            if (field != null) {
+                values.put(field, value);
+            }
+        });
+        return values;
+    }
+
+    private static Generate generate(ApiV1Request request) throws ApiV1Exception {
+        boolean newSecret = request.flag(REGENERATE_SECRET).orElse(false);
+        if (newSecret
+                && !request.form().getOrDefault(SpaceField.SECRET.apiName(), "").isBlank()) {
+            throw ApiV1Exception.parameter(
+                    REGENERATE_SECRET, "valueInvalid", "send either a secret or regenerateSecret=true, not both");
+        }
+        return new Generate(request.flag(REQUIRE_CALL_ID).orElse(false), newSecret);
+    }
+
+    private static String searchText(Space space) {
+        return LISTED.stream().map(space::get).filter(Objects::nonNull).collect(Collectors.joining("\n"));
+    }
+
+    /** The name is present even if it is empty, because scripts pair the names in a list with the IDs by position. */
+    private static Element.Builder summary(Space space) {
+        Element.Builder element = XmlResponses.of("coSpace")
+                .attribute("id", space.id())
+                .child(SpaceField.NAME.apiName(), space.values().getOrDefault(SpaceField.NAME, ""))
+                .child("autoGenerated", "false");
+        for (SpaceField field : LISTED) {
+            String value = space.get(field);
+            if (field != SpaceField.NAME && value != null) {
+                element.child(field.apiName(), value);
+            }
+        }
+        return element;
+    }
+}

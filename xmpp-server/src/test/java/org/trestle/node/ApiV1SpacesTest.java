@@ -1,0 +1,286 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.StringReader;
+import java.net.URLEncoder;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.accounts.Operator;
+import org.trestle.node.diagnostics.alarms.AlarmCollector;
+import org.trestle.node.spaces.SpaceServices;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.web.TestHttpServer;
+import org.trestle.node.web.api.WebCommandExecutor;
+import org.trestle.node.web.login.TestAdminAccounts;
+import org.trestle.node.web.v1.ApiV1Route;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.xml.sax.InputSource;
+
+/** Tests {@code coSpaces}, {@code calls} and {@code webBridges}, and the error format of {@code /api/v1}. */
+@Timeout(120)
+final class ApiV1SpacesTest {
+    private static final String SPACES = "/api/v1/coSpaces";
+    private static final String CALLS = "/api/v1/calls";
+    private static final String WEB_BRIDGES = "/api/v1/webBridges";
+
+    private final WebCommandExecutor executor = new WebCommandExecutor(2);
+    private FakeNode node;
+    private SpaceServices services;
+    private TestAdminAccounts accounts;
+    private TestHttpServer server;
+    private String credentials = "admin:secret";
+
+    @BeforeEach
+    void open(@TempDir Path data) throws Exception {
+        node = new FakeNode(data);
+        services = SpaceServices.of(
+                node.cluster(), () -> Instant.EPOCH, new SecureRandom(), () -> "https://xmpp1.example.com:8443");
+        accounts = new TestAdminAccounts();
+        ApiV1Route.Parts parts = new ApiV1Route.Parts(
+                node.cluster(),
+                node.settings(),
+                node.callBridges(),
+                new ExternalTurnServerStore(node.cluster().tables()),
+                new AlarmCollector(node.alarms, node.cluster()),
+                services,
+                () -> Instant.EPOCH);
+        server = new TestHttpServer(new ApiV1Route(parts, accounts.administrators, executor));
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+        executor.close();
+        accounts.close();
+    }
+
+    private HttpResponse<String> send(String method, String target, String form) throws Exception {
+        return server.request(method, target, form, "Authorization", TestAdminAccounts.basic(credentials));
+    }
+
+    private HttpResponse<String> succeed(String method, String target, String form) throws Exception {
+        HttpResponse<String> response = send(method, target, form);
+        assertEquals(200, response.statusCode(), response.body());
+        return response;
+    }
+
+    private String create(String collection, String form) throws Exception {
+        return succeed("POST", collection, form)
+                .headers()
+                .firstValue("location")
+                .orElseThrow();
+    }
+
+    private String read(String target, String xpath) throws Exception {
+        return select(succeed("GET", target, ""), xpath);
+    }
+
+    private static String select(HttpResponse<String> response, String xpath) throws Exception {
+        return XPathFactory.newDefaultInstance()
+                .newXPath()
+                .evaluate(xpath, new InputSource(new StringReader(response.body())));
+    }
+
+    /** Returns the status, the name of the error element and the parameter that it names, if any. */
+    private static String failure(HttpResponse<String> response) throws Exception {
+        assertFalse(select(response, "/failureDetails/description").isEmpty(), response.body());
+        return (response.statusCode() + " " + select(response, "concat(name(/*/*[1]), ' ', /*/*[1]/@parameter)"))
+                .strip();
+    }
+
+    private static String id(String location) {
+        return location.substring(location.lastIndexOf('/') + 1);
+    }
+
+    private void connectBridge() {
+        node.connected("cb1.example.com");
+        services.calls().hosts().register(new SpaceHost("cb1.example.com", "1", "node", "mesh", 6));
+    }
+
+    @Test
+    void createsChangesAndDeletesASpace() throws Exception {
+        String name = "R&D <b>\"Zürich\"</b>";
+        String space = create(
+                SPACES,
+                "name=" + URLEncoder.encode(name, StandardCharsets.UTF_8)
+                        + "&uri=rd&requireCallId=True&passcode=2468&tenant=&cdrTag=tag&defaultLayout=allEqual");
+        assertEquals(name, read(space, "/coSpace/name"));
+        assertEquals(
+                "rd 2468 true tag allEqual",
+                read(
+                        space,
+                        "concat(//uri, ' ', //passcode, ' ', //nonMemberAccess, ' ', //cdrTag, ' ', //defaultLayout)"));
+        assertEquals(
+                id(space),
+                Objects.requireNonNull(services.spaces().findByCallId(read(space, "//callId")))
+                        .id());
+
+        String secret = read(space, "//secret");
+        succeed("PUT", space, "passcode=&nonMemberAccess=false");
+        assertEquals(
+                "0 false " + secret, read(space, "concat(count(//passcode), ' ', //nonMemberAccess, ' ', //secret)"));
+        succeed("PUT", space, "regenerateSecret=true");
+        assertNotEquals(secret, read(space, "//secret"));
+
+        succeed("DELETE", space, "");
+        for (String method : List.of("GET", "PUT", "DELETE")) {
+            assertEquals("404 coSpaceDoesNotExist", failure(send(method, space, "")));
+        }
+    }
+
+    @Test
+    void refusesInvalidFieldsAndChangesNothing() throws Exception {
+        String space = create(SPACES, "uri=board&callId=1234");
+        String before = succeed("GET", space, "").body();
+        assertEquals("400 duplicateCoSpaceUri", failure(send("POST", SPACES, "secondaryUri=Board")));
+        assertEquals("400 duplicateCoSpaceId", failure(send("POST", SPACES, "callId=1234")));
+        assertEquals("400 parameterError regenerateSecret", failure(send("POST", SPACES, "regenerateSecret=true")));
+        assertEquals("400 parameterError name", failure(send("POST", SPACES + "?name=Board", "")));
+        for (String field : List.of(
+                "tenant=t",
+                "callLegProfile=p",
+                "nmae=x",
+                "uri=a%40b",
+                "requireCallId=yes",
+                "nonMemberAccess=1",
+                "ownerJid=nobody%40example.com",
+                "passcode=1%002",
+                "regenerateSecret=true&secret=abcdefgh")) {
+            assertEquals(
+                    "400 parameterError " + field.substring(0, field.indexOf('=')),
+                    failure(send("PUT", space, "name=Changed&" + field)));
+        }
+        assertEquals(before, succeed("GET", space, "").body());
+        assertEquals("1", read(SPACES, "/coSpaces/@total"));
+    }
+
+    @Test
+    void pagesAndFiltersSpaces() throws Exception {
+        for (int i = 0; i < 12; i++) {
+            create(SPACES, "name=Team&passcode=97531&uri=" + (i < 4 ? "sales." : "other.") + i);
+        }
+        Set<String> listed = new HashSet<>();
+        for (int offset = 0; offset < 12; offset++) {
+            listed.add(read(SPACES + "?limit=1&offset=" + offset, "//coSpace/@id"));
+        }
+        assertEquals(12, listed.size());
+        assertEquals("4 1", read("/api/v1/cospaces/?filter=SALES&offset=3", "concat(/*/@total, ' ', count(/*/*))"));
+        assertEquals("0", read(SPACES + "?filter=97531", "/*/@total"));
+        assertEquals("0", read(SPACES + "?tenantFilter=t", "/*/@total"));
+    }
+
+    @Test
+    void auditAccountsSeeNoSecretsAndChangeNothing() throws Exception {
+        String space = create(SPACES, "name=Board&passcode=hidden1&secret=hidden-secret");
+        accounts.operator("auditor", Operator.Role.AUDIT);
+        accounts.operator("script", Operator.Role.API);
+        credentials = "script:secret";
+        assertEquals("hidden1", read(space, "//passcode"));
+        credentials = "auditor:secret";
+        for (String target : List.of(SPACES, space)) {
+            String body = succeed("GET", target, "").body();
+            assertTrue(body.contains("Board") && !body.contains("hidden"), body);
+        }
+        assertEquals("403 invalidOperation", failure(send("PUT", space, "passcode=1")));
+    }
+
+    @Test
+    void startsLocksAndEndsACall() throws Exception {
+        String space = id(create(SPACES, "name=Board"));
+        assertEquals("400 parameterError coSpace", failure(send("POST", CALLS, "")));
+        assertEquals("400 coSpaceDoesNotExist", failure(send("POST", CALLS, "coSpace=unknown")));
+        assertEquals("503 invalidOperation", failure(send("POST", CALLS, "coSpace=" + space)));
+        connectBridge();
+        String call = create(CALLS, "coSpace=" + space);
+        assertEquals(call, create(CALLS, "coSpace=" + space));
+        String other = create(CALLS, "locked=true&coSpace=" + id(create(SPACES, "")));
+        assertEquals("true", read(other, "/call/locked"));
+        assertEquals("2", read(CALLS, "/calls/@total"));
+        assertEquals(
+                "1 Board " + space,
+                read(CALLS + "?coSpaceFilter=" + space, "concat(/*/@total, ' ', //name, ' ', //coSpace)"));
+
+        LiveCall.Member alice = new LiveCall.Member("alice@example.com", "Alice", false);
+        LiveCall.Member bob = new LiveCall.Member("bob@example.com", "Bob", false);
+        services.calls()
+                .update(
+                        Objects.requireNonNull(services.calls().inSpace(space)),
+                        live -> live.withMembers(List.of(alice, bob), Instant.EPOCH)
+                                .withMembers(List.of(bob), Instant.EPOCH));
+        assertEquals(
+                "1 2 1 false",
+                read(call, "concat(//numCallLegs, ' ', //maxCallLegs, ' ', //numParticipantsLocal, ' ', //locked)"));
+        assertEquals("400 parameterError locked", failure(send("PUT", call, "locked=maybe")));
+        assertEquals("400 parameterError recording", failure(send("PUT", call, "recording=true")));
+        succeed("PUT", call, "locked=true");
+        assertEquals("true", read(call, "/call/locked"));
+        succeed("DELETE", call, "");
+        assertEquals("404 callDoesNotExist", failure(send("GET", call, "")));
+    }
+
+    @Test
+    void theOnlyWebBridgeHoldsTheGuestPolicy() throws Exception {
+        String bridge = WEB_BRIDGES + "/" + read(WEB_BRIDGES, "/webBridges[@total=1]/webBridge/@id");
+        assertEquals("https://xmpp1.example.com:8443", read(bridge, "/webBridge/url"));
+        assertEquals(bridge, create(WEB_BRIDGES, "url=https://join.example.com"));
+        succeed("PUT", bridge, "idEntryMode=disabled&showSignIn=false");
+        assertFalse(services.policy().get().allowsIdEntry());
+        assertEquals(
+                "https://join.example.com false true",
+                read(bridge, "concat(//url, ' ', //showSignIn, ' ', //allowWeblinkAccess)"));
+        assertEquals("400 parameterError url", failure(send("PUT", bridge, "url=javascript:alert(1)")));
+        assertEquals("400 parameterError showSignin", failure(send("PUT", bridge, "showSignin=true")));
+        assertEquals("404 webBridgeDoesNotExist", failure(send("GET", WEB_BRIDGES + "/other", "")));
+        assertEquals("405 invalidOperation", failure(send("DELETE", bridge, "")));
+        assertEquals("connectionFailure", read(bridge + "/status", "/webBridge/status"));
+        connectBridge();
+        assertEquals("success", read(bridge + "/status", "/webBridge/status"));
+    }
+
+    @Test
+    void malformedRequestsGetFailureDetails() throws Exception {
+        for (String path :
+                List.of("/api/v1", "/api/v1/", "/api/v1//", SPACES + "/id/accessMethods", "/api/v1/system")) {
+            assertEquals("404 unrecognizedObject", failure(send("GET", path, "")), path);
+        }
+        String undecodable = server.sendRaw("GET " + SPACES + "/%zz HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        assertTrue(undecodable.startsWith("HTTP/1.1 400") && undecodable.contains("<failureDetails>"), undecodable);
+        HttpResponse<String> wrongMethod = send("PATCH", SPACES, "");
+        assertEquals("405 invalidOperation", failure(wrongMethod));
+        assertEquals(List.of("GET, POST"), wrongMethod.headers().allValues("allow"));
+        assertEquals("400 invalidOperation", failure(send("POST", SPACES, "name=%")));
+        assertEquals("400 invalidOperation", failure(send("POST", SPACES, "{\"name\":1}")));
+        assertTrue(failure(send("POST", SPACES, "%EF%BF%BF=1")).startsWith("400 parameterError"));
+    }
+
+    @Test
+    void failedAuthenticationGetsFailureDetails() throws Exception {
+        HttpResponse<String> anonymous = server.get(SPACES);
+        assertEquals("401 invalidOperation", failure(anonymous));
+        assertTrue(
+                anonymous.headers().firstValue("www-authenticate").orElseThrow().startsWith("Basic "));
+        assertEquals("401 invalidOperation", failure(server.get(SPACES, "Authorization", "Bearer token")));
+        credentials = "alice:secret";
+        assertEquals("403 invalidOperation", failure(send("GET", SPACES, "")));
+        credentials = "admin:wrong";
+        assertEquals("401 invalidOperation", failure(send("GET", SPACES, "")));
+    }
+}
