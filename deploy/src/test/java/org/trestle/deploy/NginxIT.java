@@ -58,7 +58,9 @@ final class NginxIT {
         Programs.needInCi("nginx");
         int webPort = Ports.free(1, List.of("127.0.0.1", "127.0.0.2", "127.0.0.3"));
         cluster = closing.add(newCluster());
-        cluster.nodes().forEach(node -> node.configure("trestle.listen.web = " + webPort));
+        cluster.nodes()
+                .forEach(node -> node.configure(
+                        "trestle.listen.web = " + webPort + "\ntrestle.node.public-name = " + node.address()));
         cluster.form();
         nginx = closing.add(Nginx.start(cluster.nodes().stream()
                 .map(node -> node.address() + ":" + webPort)

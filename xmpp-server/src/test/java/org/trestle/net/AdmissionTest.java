@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -13,6 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 import org.trestle.net.peer.ConnectionPeer;
 
 final class AdmissionTest {
@@ -74,5 +78,25 @@ final class AdmissionTest {
 
     private static ConnectionPeer peer(String address) throws UnknownHostException {
         return ConnectionPeer.direct(new InetSocketAddress(InetAddress.getByName(address), 1));
+    }
+
+    @Test
+    void logsOnceThatAnAddressIsAtItsLimit() throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger(Admission.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            Admission admission = new Admission(100, 2, new EventCounters<>(Admission.Event.class));
+            for (int connection = 0; connection < 10; connection++) {
+                assertNotNull(admission.admitProxy(peer("192.0.2.1"), () -> {}));
+                assertNotNull(admission.admit(peer("192.0.2.2"), () -> {}));
+            }
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertEquals(1, log.list.size(), log.list::toString);
+        String line = log.list.get(0).getFormattedMessage();
+        assertTrue(line.contains("192.0.2.2") && line.contains("too many unauthenticated connections from this"), line);
     }
 }
