@@ -1,5 +1,6 @@
 package org.trestle.turn.journal;
 
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +26,7 @@ public final class RelayEventLogger implements RelayEventListener {
     private final Object lock = new Object();
     private final Map<String, KeyUse> keys = new HashMap<>();
     private final RefusalTracker<RelayRefusal> refusals;
+    private volatile RelayEventListener observer = RelayEventListener.NONE;
 
     /**
      * The usage of a key on this node.
@@ -41,8 +43,19 @@ public final class RelayEventLogger implements RelayEventListener {
                 clock, refusal -> label(refusal) + " code=" + refusal.code().number(), "turn refusals");
     }
 
+    /** Passes new allocations, peer traffic and all refusals, including the normal ones, to another listener too. */
+    public void observe(RelayEventListener listener) {
+        observer = listener;
+    }
+
+    @Override
+    public void receivedFromPeer(InetAddress peer) {
+        observer.receivedFromPeer(peer);
+    }
+
     @Override
     public void opened(AllocationView allocation) {
+        observer.opened(allocation);
         Instant now = Instant.ofEpochMilli(clock.getAsLong());
         synchronized (lock) {
             KeyUse before = keys.get(allocation.keyLabel());
@@ -65,6 +78,7 @@ public final class RelayEventLogger implements RelayEventListener {
 
     @Override
     public void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail) {
+        observer.refused(client, username, reason, detail);
         if (reason.isNormal()) {
             return;
         }

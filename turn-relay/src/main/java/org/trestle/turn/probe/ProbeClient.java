@@ -105,6 +105,18 @@ final class ProbeClient implements Closeable {
         return got;
     }
 
+    /**
+     * Verifies that the relay answers, without credentials. It sends an Allocate request, whose challenge the relay
+     * records, and then learns the server-reflexive address from a Binding request.
+     */
+    void ping() throws ProbeFailedException {
+        exchange(StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));
+        StunMessage answer = exchange(StunMethod.BINDING, into -> {});
+        XorAddress address = new XorAddress();
+        int seen = answer.find(AttributeType.XOR_MAPPED_ADDRESS);
+        mapped = seen >= 0 && address.read(answer, seen) ? address.address() : null;
+    }
+
     void permit(TransportAddress peer) throws ProbeFailedException {
         authenticatedExchange(
                 StunMethod.CREATE_PERMISSION, into -> into.xorAddress(AttributeType.XOR_PEER_ADDRESS, peer));
@@ -121,17 +133,25 @@ final class ProbeClient implements Closeable {
 
     /** Returns whether this data arrives from a peer within the timeout. */
     boolean receives(byte[] data, int millis) throws ProbeFailedException {
+        return senderOf(data, millis) != null;
+    }
+
+    /** Returns the peer from which this data arrives, or null if it does not arrive within the timeout. */
+    @Nullable
+    TransportAddress senderOf(byte[] data, int millis) throws ProbeFailedException {
         long until = System.nanoTime() + millis * 1_000_000L;
         while (true) {
             int left = (int) ((until - System.nanoTime()) / 1_000_000);
             ByteBuf received = left <= 0 ? null : read(left);
             if (received == null) {
-                return false;
+                return null;
             }
             boolean isData = message.read(received) && message.method() == StunMethod.DATA;
             byte[] value = isData ? message.value(AttributeType.DATA) : null;
-            if (value != null && Arrays.equals(value, data)) {
-                return true;
+            int peer = isData ? message.find(AttributeType.XOR_PEER_ADDRESS) : -1;
+            XorAddress sender = new XorAddress();
+            if (Arrays.equals(value, data) && peer >= 0 && sender.read(message, peer)) {
+                return sender.address();
             }
         }
     }
@@ -252,7 +272,7 @@ final class ProbeClient implements Closeable {
         return relayed;
     }
 
-    /** Returns this client's server-reflexive address, or null before it has an allocation. */
+    /** Returns this client's server-reflexive address, or null before the relay has reported it. */
     @Nullable
     TransportAddress mapped() {
         return mapped;

@@ -29,6 +29,7 @@ final class MediaForwarder {
 
     private final RelayClock clock;
     private final PeerPolicy policy;
+    private final RelayEventListener events;
     private final @Nullable BandwidthLimiter total;
     private final RelayCounters counters;
     private final KnownAttributes known;
@@ -40,6 +41,7 @@ final class MediaForwarder {
     MediaForwarder(Relay.Dependencies parts, RelayCounters counters, KnownAttributes known, long seed) {
         this.clock = parts.clock();
         this.policy = parts.peers();
+        this.events = parts.events();
         this.total = parts.quotas().totalBandwidth();
         this.counters = counters;
         this.known = known;
@@ -167,6 +169,10 @@ final class MediaForwarder {
         if (permission != null && length <= MAX_PAYLOAD) {
             drop = admit(allocation, permission, now);
             drop = drop == null ? chargeBandwidth(allocation, false, length, now) : drop;
+            if (drop == null && !permission.isTrafficReported) {
+                permission.isTrafficReported = true;
+                events.receivedFromPeer(TransportAddress.ip(high, low));
+            }
         }
         if (drop != null) {
             drop(allocation, drop);

@@ -20,6 +20,9 @@ final class Permission {
      */
     int channels;
 
+    /** Whether a packet from this peer has been reported to the event listener since the last refresh. */
+    boolean isTrafficReported;
+
     long expiresAt;
     private @Nullable InetSocketAddress last;
 
@@ -35,6 +38,7 @@ final class Permission {
 
     void refresh(long now) {
         expiresAt = now + LIFETIME_NANOS;
+        isTrafficReported = false;
     }
 
     /**

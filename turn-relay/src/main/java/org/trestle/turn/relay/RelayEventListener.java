@@ -1,5 +1,6 @@
 package org.trestle.turn.relay;
 
+import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,9 @@ public interface RelayEventListener {
      * @param detail specifics of this case, for example {@code expired 3 h ago}; may be empty
      */
     void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail);
+
+    /** Called for the first packet from a peer after its permission was installed or refreshed. */
+    default void receivedFromPeer(InetAddress peer) {}
 
     /** Ignores all events. */
     RelayEventListener NONE = new RelayEventListener() {
