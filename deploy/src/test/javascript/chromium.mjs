@@ -4,12 +4,12 @@ import { chromium } from "playwright-core";
 /** For each thing that is waited for, in milliseconds: machines that test stand still for long. */
 export const LIMIT = 240_000;
 
-export const launch = () =>
+export const launch = (...options) =>
   chromium.launch({
     executablePath: "/usr/bin/chromium",
     timeout: LIMIT,
     args: ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--allow-loopback-in-peer-connection", "--ignore-certificate-errors",
-      "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"],
+      "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", ...options],
   });
 
 /** Somebody with cookies of his own. */

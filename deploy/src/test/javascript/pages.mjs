@@ -64,9 +64,9 @@ async function visit() {
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();
-  // Whether people find this node depends on the resolvers of the machine; its relay does not.
+  // Whether people find this node depends on the resolvers of the machine; its relay has no public address.
   await page.locator(".questions li").filter({ hasText: "Can users log in?" }).waitFor();
-  await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? yes" }).waitFor();
+  await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? not verified" }).waitFor();
   await picture("doctor");
   const before = page.waitForResponse((answer) => answer.url().endsWith("/xmpp/doctor"));
   await page.getByRole("button", { name: "Check again" }).click();
@@ -83,8 +83,10 @@ async function visit() {
   await page.goto(`${address}relay-check?seconds=120`);
   await title("Calls will work here");
   await page.getByRole("button", { name: "Check again" }).waitFor();
-  const ways = await page.locator(".tracks li").allInnerTexts();
+  const ways = await page.locator(".tracks li:not(.range)").allInnerTexts();
   if (ways.length < 3 || !ways.every((way) => way.includes("open"))) throw new Error(`not all ways are open: ${ways.join("; ")}`);
+  await page.locator(".range").filter({ hasText: "not verified" }).waitFor();
+  await page.getByText("This browser is inside the firewall").waitFor();
   await picture("relay-check");
   done("relay check");
 }
@@ -95,11 +97,13 @@ async function watch() {
   console.log("KILL");
   await title(`Unreachable: ${leader}. Service continues`);
   await page.getByText(`${leader} was killed or crashed.`).first().waitFor();
+  await page.locator(".wrongs code").filter({ hasText: new RegExp(`bin/trestle run --config \\S+${leader}.conf`) }).waitFor();
+  if (await page.getByRole("link", { name: /If its disk is lost/ }).count()) throw new Error("removal is offered for a node that has just stopped");
   await picture("leader-lost");
   done("another leader");
 
   // What ends something is asked again, and closed until the name is typed.
-  await page.getByRole("link", { name: /If its disk is lost/ }).click();
+  await page.goto(`${address}#/do/xmpp/cluster/remove?node=${leader}`);
   await page.getByRole("button", { name: "Run", exact: true }).click();
   const go = page.getByRole("button", { name: "Run xmpp cluster remove" });
   await go.waitFor();

@@ -1,14 +1,15 @@
 // The diagnostics page: shows whether the services work and, if not, the root cause and its remedy.
 import {el, fill} from '../shared/dom.js';
-import {commandLine, english, statusBadge} from '../shared/components.js';
+import {commandLine, english, qualifyCommands, statusBadge} from '../shared/components.js';
 import {formatList, formatTime, t} from '../shared/i18n.js';
 import {query} from './api.js';
 import {fieldOf, commandDefinitions} from './commands/definitions.js';
 
 /**
- * @typedef {{layer: string, stops: string[], words: string, cure: string}} Finding
- * @typedef {{question: string, works: boolean, because?: Finding}} Answer
- * @typedef {{success: boolean, answers: Answer[], findings: Finding[], unknown: string[]}} Told `xmpp doctor`
+ * @typedef {'verified' | 'notVerified' | 'failed'} Result
+ * @typedef {{layer: string, stops: string[], words: string, cure: string, result: Result}} Finding
+ * @typedef {{question: string, result: Result, because?: Finding}} Answer
+ * @typedef {{result: Result, answers: Answer[], findings: Finding[], checks: Finding[]}} Report `xmpp doctor`
  */
 
 /**
@@ -29,8 +30,8 @@ export async function showDoctor(page, signal) {
     fill(when, t('doctor.going'));
     if (!answer.childElementCount) fill(answer, el('h1', {class: 'headline rest', tabindex: '-1'}, t('doctor.going')));
     try {
-      const [told, known] = await Promise.all([/** @type {Promise<Told>} */ (query('xmpp doctor')), commandDefinitions()]);
-      if (!signal.aborted) fill(answer, ...verdict(told, known));
+      const [report, known] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions()]);
+      if (!signal.aborted) fill(answer, ...verdict(report, known));
     } catch (refused) {
       if (!signal.aborted) {
         fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.silent')), el('p', {class: 'lead'}, english(/** @type {Error} */ (refused).message)));
@@ -44,20 +45,28 @@ export async function showDoctor(page, signal) {
 }
 
 /**
- * @param {Told} told
+ * @param {Report} report
  * @param {import('./commands/definitions.js').CommandDefinition[]} known
  */
-function verdict({answers, findings, unknown}, known) {
-  const broken = answers.filter((each) => !each.works);
-  const sign = broken.length ? 'stop' : findings.length || unknown.length ? 'care' : 'well';
+function verdict({result, answers, findings, checks}, known) {
+  const unverified = checks.filter((check) => check.result === 'notVerified');
+  const verified = checks.filter((check) => check.result === 'verified');
+  const state = {failed: 'stop', notVerified: 'rest', verified: findings.length ? 'care' : 'well'}[result];
   return [
-    el('h1', {class: `headline ${sign}`, tabindex: '-1'}, t(`doctor.${sign}`, {count: findings.length + unknown.length})),
-    el('p', {class: 'lead'}, t(`doctor.${sign}.lead`)),
-    el('ul', {class: 'questions'}, ...answers.map(({question, works}) =>
-      el('li', {}, t(`doctor.${question}`), ' ', statusBadge(works ? 'well' : 'stop', t(works ? 'yes' : 'no'))))),
-    findings.length ? el('ol', {class: 'wrongs'}, ...findings.map((finding, i) => wrong(finding, i === 0, known))) : null,
-    unknown.length ? el('div', {class: 'notice rest'}, el('h2', {class: 'sign'}, t('doctor.unknown')),
-      ...unknown.map((part) => el('p', {}, english(part)))) : null];
+    el('h1', {class: `headline ${state}`, tabindex: '-1'}, t(`doctor.${state}`, {count: findings.length})),
+    el('p', {class: 'lead'}, t(`doctor.${state}.lead`)),
+    el('ul', {class: 'questions'}, ...answers.map((answer) => el('li', {}, t(`doctor.${answer.question}`), ' ', badge(answer)))),
+    findings.length + unverified.length
+      ? el('ol', {class: 'wrongs'}, ...[...findings, ...unverified].map((finding, i) => wrong(finding, i === 0, known))) : null,
+    verified.length ? el('details', {}, el('summary', {}, t('doctor.verified', {count: verified.length})),
+      ...verified.map((check) => el('p', {class: 'small'}, english(check.words)))) : null];
+}
+
+/** @param {Answer} answer */
+function badge({result, because}) {
+  if (result === 'verified') return statusBadge('well', t('yes'));
+  if (result === 'failed') return statusBadge('stop', t('no'));
+  return statusBadge('rest', t(because ? 'not-verified' : 'doctor.unused'));
 }
 
 /**
@@ -65,12 +74,14 @@ function verdict({answers, findings, unknown}, known) {
  * @param {boolean} first
  * @param {import('./commands/definitions.js').CommandDefinition[]} known
  */
-function wrong({layer, stops, words, cure}, first, known) {
+function wrong({layer, stops, words, cure, result}, first, known) {
   const [advice, ...lines] = cure.split('\n');
-  return el('li', {class: `notice ${stops.length ? 'stop' : 'care'}`},
-    el('h2', {class: 'sign'}, t(first && stops.length ? 'doctor.cause' : 'doctor.also', {layer: t(`layer.${layer}`)})),
+  const isUnverified = result === 'notVerified';
+  const heading = isUnverified ? 'doctor.unknown' : first && stops.length ? 'doctor.cause' : 'doctor.also';
+  return el('li', {class: `notice ${isUnverified ? 'rest' : stops.length ? 'stop' : 'care'}`},
+    el('h2', {class: 'sign'}, t(heading, {layer: t(`layer.${layer}`)})),
     el('p', {}, english(words)),
-    advice && el('p', {}, el('b', {}, t('to-do')), ' ', english(advice)),
+    advice && el('p', {}, el('b', {}, t('to-do')), ' ', english(qualifyCommands(advice))),
     lines.length ? el('pre', {class: 'zone', dir: 'ltr', tabindex: '0'}, lines.join('\n')) : null,
     ...typed(advice).map((text) => todo(text, known)),
     stops.length ? el('p', {class: 'small'}, t('doctor.stops', {what: formatList(stops.map((each) => t(`purpose.${each}`)))})) : null);
@@ -80,7 +91,7 @@ function wrong({layer, stops, words, cure}, first, known) {
  * Extracts the commands from a remedy. They are in double quotes or follow "type:".
  * @param {string} advice
  */
-const typed = (advice) => [...advice.matchAll(/"([a-z/]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
+const typed = (advice) => [...advice.matchAll(/"([^\s"]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
 
 /**
  * Shows a command to copy. A console command also gets a link to its prefilled form.

@@ -39,14 +39,25 @@ export async function copy(text) {
   }
 }
 
+/** The first words of the console commands, except `xmpp`. Only `trestle` and `xmpp` are programs in every installation. */
+const COMMAND_FAMILIES = 'backup|bridge|call|dns|edge|node|pki|probe|space|support|syslog|turn|user';
+
 /**
- * Shows a command with a copy button. Lines wrap only between words.
+ * Prefixes the console commands that a message has in double quotes with `trestle`, so that they work in a shell.
  * @param {string} text
  */
-export const commandLine = (text) =>
-  el('div', {class: 'command'},
+export const qualifyCommands = (text) => text.replace(new RegExp(`(?<=(?:^|\\s|\\()")(?:${COMMAND_FAMILIES})(?=[ "])`, 'g'), 'trestle $&');
+
+/**
+ * Shows a command, in the form that works in every installation, with a copy button. Lines wrap only between words.
+ * @param {string} command
+ */
+export function commandLine(command) {
+  const text = command.replace(new RegExp(`^(?:${COMMAND_FAMILIES})(?= |$)`), 'trestle $&');
+  return el('div', {class: 'command'},
     el('code', {}, ...text.split(' ').flatMap((word) => [el('span', {}, word), ' '])),
     el('button', {class: 'button little', type: 'button', onclick: () => copy(text)}, t('copy')));
+}
 
 /**
  * Shows a status icon with its label.

@@ -18,6 +18,9 @@ final class DoctorIT {
     /** The time allowed for a cause to be reported. The test host may pause meanwhile. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    /** The least important finding, which is listed first only if the test's nodes have no other problem. */
+    static final String HEALTHY = "WARNING: the certificate of this node is self-signed";
+
     private final TestResources closing = new TestResources();
     private TestCluster cluster;
     private ZoneServer zone;
@@ -81,7 +84,7 @@ final class DoctorIT {
         awaitFirstCause(node, "_xmpp-client._tcp." + TestCluster.DOMAIN + " has no SRV record");
 
         zone.publish(expected());
-        awaitFirstCause(node, "SUCCESS: users can log in");
+        awaitFirstCause(node, HEALTHY);
         assertEquals(
                 0,
                 ask(node, "dns", "check").exit(),
@@ -106,7 +109,7 @@ final class DoctorIT {
         }
 
         TestComponent bridge = closing.add(TestComponent.connect(cluster.components(1), jid, secret));
-        awaitFirstCause(node, "SUCCESS: users can log in");
+        awaitFirstCause(node, HEALTHY);
         String before = node.command("xmpp", "sessions", jid);
         String way = ask(node, "probe", "callbridge", "cb1").text();
         for (int i = 1; i <= 3; i++) {

@@ -63,14 +63,14 @@ final class FirewallIT {
 
     @Test
     void theCauseIsNamedFirst() throws Exception {
-        first("SUCCESS: users can log in");
+        first(DoctorIT.HEALTHY);
         network.drop(2, true, "udp dport " + RELAYED);
         first("FAILURE: nothing arrived: packets from the relayed address " + network.address(1));
         network.dropNothing(2);
         network.drop(2, false, "udp sport " + RELAYED);
         first("FAILURE: reply lost: packets go from " + network.address(1));
         network.dropNothing(2);
-        first("SUCCESS: users can log in");
+        first(DoctorIT.HEALTHY);
         if (FakeTime.isInstalled()) {
             time.add(94);
             first("the clock of node3 is 1 min ");

@@ -53,6 +53,7 @@ final class LauncherArgumentsTest {
 
     @Test
     void optionsMayPrecedeTheCommand() throws Exception {
+        assertEquals("ProbeMain|outside|example.com", runs("probe", "outside", "example.com"));
         assertEquals("DoctorMain|--node|/a b", runs("doctor", "--node", "/a b"));
         assertEquals("DoctorMain|--node|/a b", runs("--node", "/a b", "doctor"));
         assertEquals("DoctorMain|--json|--config=x", runs("--config=x", "doctor", "--json"));

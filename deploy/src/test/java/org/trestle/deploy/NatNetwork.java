@@ -97,6 +97,11 @@ final class NatNetwork implements AutoCloseable {
         nft("add rule ip site firewall iifname wan ct direction original " + expression + " drop");
     }
 
+    /** Like {@link #blockIncoming} for TCP, but resets the connection, so that the client need not wait for a timeout. */
+    void rejectIncoming(String expression) throws IOException, InterruptedException {
+        nft("add rule ip site firewall iifname wan ct direction original " + expression + " reject with tcp reset");
+    }
+
     /** Drops all packets to the outside that match an nftables expression, including replies. */
     void blockOutgoing(String expression) throws IOException, InterruptedException {
         nft("add rule ip site firewall oifname wan " + expression + " drop");

@@ -37,7 +37,19 @@ final class PageScript {
     static List<String> run(
             String script, Map<String, String> environment, Map<String, Action> actions, String... arguments)
             throws Exception {
-        List<String> command = new ArrayList<>(List.of("node", script));
+        return run(List.of(), script, environment, actions, arguments);
+    }
+
+    /** Like the other form, with a command prefix that selects a network namespace. */
+    static List<String> run(
+            List<String> wrapper,
+            String script,
+            Map<String, String> environment,
+            Map<String, Action> actions,
+            String... arguments)
+            throws Exception {
+        List<String> command = new ArrayList<>(wrapper);
+        command.addAll(List.of("node", script));
         command.addAll(List.of(arguments));
         String pictures = System.getProperty("trestle.pictures");
         if (pictures != null) {

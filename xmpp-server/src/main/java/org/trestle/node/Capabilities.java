@@ -30,6 +30,7 @@ import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.PortProbe;
 import org.trestle.node.diagnostics.probe.ProbeCommands;
+import org.trestle.node.diagnostics.reachability.ReachabilityCommands;
 import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.drain.DrainCommands;
@@ -101,6 +102,7 @@ final class Capabilities {
             SyslogCommands syslog,
             CertificateUsageCommands certificates,
             AcmeControl acme,
+            List<Capability> reachability,
             Capability hostChecks) {}
 
     static List<Capability> of(Dependencies dependencies) {
@@ -155,6 +157,7 @@ final class Capabilities {
                 dependencies.edges(),
                 dependencies.syslog(),
                 dependencies.hostChecks()));
+        all.addAll(dependencies.reachability());
         all.add(new Doctor(all));
         all.add(new SupportCommands(commands(all), dependencies.support()));
         return all;
@@ -208,6 +211,7 @@ final class Capabilities {
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
         all.addAll(SyslogCommands.definitions());
+        all.addAll(ReachabilityCommands.definitions());
         all.addAll(Doctor.definitions());
         all.addAll(SupportCommands.definitions());
         return new CommandDispatcher(

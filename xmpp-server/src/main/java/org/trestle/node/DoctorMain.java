@@ -32,10 +32,12 @@ public final class DoctorMain {
     }
 
     private static final String JSON = "--json";
-    private static final String SYNOPSIS = "trestle doctor [--config FILE] [--node DIR] [--json]";
+    private static final String STRICT = "--strict";
+    private static final String SYNOPSIS = "trestle doctor [--config FILE] [--node DIR] [--strict] [--json]";
     private static final String USAGE =
             SYNOPSIS + "\n  checks that users, call bridges and media can connect, and names causes and "
-                    + "remedies; also works without a running node\n";
+                    + "remedies; also works without a running node\n"
+                    + "  --strict  exits with 2 instead of 0 if a check is not verified\n";
 
     private DoctorMain() {}
 
@@ -53,6 +55,7 @@ public final class DoctorMain {
         }
         List<String> others = new ArrayList<>(args);
         boolean json = others.remove(JSON);
+        boolean strict = others.remove(STRICT);
         Main.Arguments arguments;
         try {
             arguments = Main.Arguments.of(others, SYNOPSIS);
@@ -75,6 +78,9 @@ public final class DoctorMain {
                 if (json) {
                     typed.add(JSON);
                 }
+                if (strict) {
+                    typed.add(STRICT);
+                }
                 return ConsoleClient.type("xmpp", typed);
             } else {
                 findings = StartupDiagnosis.findings(
@@ -85,7 +91,7 @@ public final class DoctorMain {
         } catch (ConfigurationException wrong) {
             findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(wrong.getMessage())));
         }
-        DoctorReport verdict = new DoctorReport(findings);
+        DoctorReport verdict = new DoctorReport(findings, strict);
         return print(json, out, () -> verdict);
     }
 

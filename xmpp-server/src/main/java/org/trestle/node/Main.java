@@ -112,11 +112,23 @@ public final class Main {
             return 0;
         }
         NodeOptions config;
+        Arguments arguments;
         try {
-            Arguments arguments = Arguments.of(words, USAGE);
+            arguments = Arguments.of(words, USAGE);
             config = NodeOptions.load(arguments.config(), arguments.data());
         } catch (ConfigurationException wrong) {
             err.println("trestle: " + wrong.getMessage());
+            return SystemdNotifier.configurationExitCode();
+        }
+        try {
+            Installation installation = Installation.current();
+            DataDirectoryOwnership.requireOwner(
+                    config.node().data(),
+                    System.getProperty("user.name"),
+                    installation,
+                    installation.runCommand(arguments.config(), arguments.data()));
+        } catch (StartException wrongUser) {
+            err.println("trestle: cannot start the node: " + wrongUser.getMessage());
             return SystemdNotifier.configurationExitCode();
         }
         Logs.set(config.node().log());
@@ -143,7 +155,8 @@ public final class Main {
             stopped.await();
             return 0;
         } catch (StartException failed) {
-            err.println("trestle: cannot start the node: " + failed.getMessage());
+            err.println("trestle: cannot start the node: "
+                    + DataDirectoryOwnership.explain(failed, config.node().data(), System.getProperty("user.name")));
             return 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

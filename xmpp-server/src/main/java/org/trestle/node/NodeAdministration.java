@@ -97,6 +97,7 @@ final class NodeAdministration {
         new PublicNames(cluster).publish(config.node().publicName(), timers);
         WebService.Parts webParts = webParts();
         WebService web = new WebService(webParts);
+        monitoring.reachability.observe(web.server());
         // These serve the commands of the other capabilities, so they start last.
         capabilities.add(new WebCapability(web));
         capabilities.add(services.edges.tunnels(options, services, webParts));
@@ -171,6 +172,7 @@ final class NodeAdministration {
                         new LocalCertificateUses(services.keys, services.turn),
                         services.queryExecutor),
                 services.acme,
+                monitoring.reachability.capabilities(),
                 monitoring.diagnosis.hostChecks()));
     }
 
@@ -261,6 +263,7 @@ final class NodeAdministration {
                         spaces,
                         timers::now),
                 services.relays,
+                monitoring.reachability.route(administrators),
                 new JoinRoute(
                         new CallLocator(
                                 cluster.rpc(),

@@ -1,6 +1,7 @@
 package org.trestle.node;
 
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -29,7 +30,7 @@ import org.trestle.node.turn.ClusterRelays;
  * nodes can request them too.
  */
 final class NodeDiagnostics implements AutoCloseable {
-    private static final int THREADS = 4;
+    private static final int THREADS = 8;
     private static final int MAX_QUEUED_TASKS = 64;
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -73,6 +74,10 @@ final class NodeDiagnostics implements AutoCloseable {
                 watch::bridgesConnected,
                 threads));
         this.hostChecks = new HostChecks(() -> HostResources.now(config.data()), clocks);
+    }
+
+    Executor threads() {
+        return threads;
     }
 
     DnsCommands.Dependencies dns() {

@@ -16,6 +16,7 @@ import org.trestle.node.diagnostics.alarms.ExternalTurnAlarms;
 import org.trestle.node.diagnostics.alarms.HostAlarms;
 import org.trestle.node.diagnostics.alarms.RelayAlarms;
 import org.trestle.node.diagnostics.alarms.ServiceAlarms;
+import org.trestle.node.diagnostics.alarms.StartCommandCache;
 import org.trestle.node.diagnostics.alarms.TaskAlarms;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
@@ -44,6 +45,7 @@ final class NodeMonitoring {
     final ActivityMonitor watch;
     final Journal timeline;
     final NodeDiagnostics diagnosis;
+    final NodeReachability reachability;
     final MetricsScraper scraper;
 
     NodeMonitoring(
@@ -68,7 +70,7 @@ final class NodeMonitoring {
                 new ResolvedRefusalTracker(access.callBridges, cluster.directory(), timers::now);
         alarms = new AlarmTracker(
                 List.of(
-                        new ClusterAlarms(cluster),
+                        new ClusterAlarms(cluster, new StartCommandCache(cluster, options.startCommand())),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
                                 services.turn::certificateProblems,
@@ -110,6 +112,7 @@ final class NodeMonitoring {
                 () -> services.xmpp.status().running() && !services.service.refusesClients(),
                 clocks);
         started.add("diagnosis", diagnosis);
+        reachability = new NodeReachability(options, runtime, services, diagnosis.threads());
         scraper = scraper(config, runtime, services, alarms);
         started.add("metrics scraper", scraper);
     }

@@ -13,6 +13,7 @@ import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
+import org.trestle.node.diagnostics.reachability.ReachabilityConfig;
 import org.trestle.node.ssh.SshConfig;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnOptions;
@@ -23,6 +24,7 @@ import org.trestle.node.xmpp.XmppConfig;
  * A node's complete, validated configuration: the general options and those of each capability. {@code reference.conf}
  * documents each option.
  *
+ * @param startCommand the command that starts this node, for the remedies that other nodes suggest
  * @param given the options that the file sets, without secrets, for support bundles
  */
 record NodeOptions(
@@ -35,6 +37,8 @@ record NodeOptions(
         SshConfig ssh,
         AcmeConfig acme,
         NotificationConfig alarms,
+        ReachabilityConfig reachability,
+        String startCommand,
         Map<String, String> given) {
 
     /**
@@ -55,6 +59,8 @@ record NodeOptions(
                 SshConfig.read(options),
                 AcmeConfig.read(options),
                 NotificationConfig.read(options),
+                ReachabilityConfig.read(options),
+                Installation.current().startCommand(file, data),
                 options.given());
         BridgeConfig.read(options); // Only the call bridge uses these options, but a mistake in them is reported.
         all.checkShared(options);

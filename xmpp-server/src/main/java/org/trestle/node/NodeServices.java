@@ -16,6 +16,7 @@ import org.trestle.node.acme.AcmeNames;
 import org.trestle.node.acme.AcmeRenewer;
 import org.trestle.node.acme.AcmeStore;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.diagnostics.reachability.OutsideTraffic;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.DomainCertificateRenewer;
@@ -51,6 +52,7 @@ final class NodeServices {
     final TurnService turn;
     final ExecutorService queryExecutor;
     final LoginJournal journal;
+    final OutsideTraffic outsideTraffic;
     final ExternalTurnServerStore externalRelays;
     final XmppSettingsFactory xmppSettings;
     final HandshakeGate gate;
@@ -102,6 +104,7 @@ final class NodeServices {
         queryExecutor = LoginMechanisms.newQueryExecutor();
         started.add("people", queryExecutor::shutdownNow);
         journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
+        outsideTraffic = new OutsideTraffic(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
         edges = new NodeEdges(config, runtime, keys, turnTables, changes, started);
         xmppSettings = new XmppSettingsFactory(
@@ -110,7 +113,7 @@ final class NodeServices {
                 keys.keys(),
                 access.authorities,
                 edges.relays(relays, externalRelays),
-                journal,
+                outsideTraffic.observing(journal),
                 BufferBudgets.ofNode(runtime.metrics));
         ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());
         started.add("reserved addresses", infrastructure);

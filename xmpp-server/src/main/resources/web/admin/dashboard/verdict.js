@@ -1,4 +1,6 @@
-// Computes the dashboard's headline: whether users can log in and call and, if not, what to do.
+// Computes the dashboard's headline: the state of the cluster and, if something is wrong, what to do. The status says nothing about
+// DNS or firewalls, so the headline never claims that users can log in or call; the doctor verifies that.
+import {qualifyCommands} from '../../shared/components.js';
 import {hasText, formatMillis, formatList, formatTime, formatNumber, t, formatSeconds} from '../../shared/i18n.js';
 
 /**
@@ -23,7 +25,8 @@ import {hasText, formatMillis, formatList, formatTime, formatNumber, t, formatSe
  * @property {string} caption below the drawing
  */
 
-const START = 'bin/trestle run --config conf/trestle.conf';
+/** A node that has been down for less time is probably restarting, so its removal is not offered. */
+const OFFER_REMOVAL_AFTER_MILLIS = 15 * 60_000;
 /** These alarms are derived from the status instead, in more detail. */
 const TOLD_HERE = ['xmppClusterQuorumLost', 'xmppClusterPeerMissing'];
 
@@ -71,9 +74,13 @@ export const leaderSince = ({status}) =>
 
 /**
  * @param {Peer} peer
+ * @param {import('../api-types.js').Alarm[]} alarms
  * @returns {Problem}
  */
-function missing(peer) {
+function missing(peer, alarms) {
+  // The command depends on how that node is installed. The alarm's remedy has it in double quotes.
+  const remedy = alarms.find((each) => each.type === 'xmppClusterPeerMissing' && each.about === peer.name)?.cure;
+  const mayBeLost = peer.lastHeardMillis === null || peer.lastHeardMillis > OFFER_REMOVAL_AFTER_MILLIS;
   const names = {node: peer.name, host: host(peer.cluster), port: port(peer.cluster)};
   return {
     sign: 'care',
@@ -82,9 +89,9 @@ function missing(peer) {
       : t('peer.lost', {...names, time: formatTime(since(peer.id, peer.lastHeardMillis))}),
     why: t('peer.why', names),
     todo: t('peer.todo', names),
-    command: START,
+    command: remedy?.match(/"([^"]+)"/)?.[1],
     more: t('peer.port', names),
-    link: {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, words: t('peer.remove', names)}};
+    link: mayBeLost ? {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, words: t('peer.remove', names)} : undefined};
 }
 
 /**
@@ -92,7 +99,17 @@ function missing(peer) {
  * @returns {Problem}
  */
 const alarm = ({type, words, cure}) =>
-  ({sign: 'care', what: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, why: hasText(`alarm.${type}`) ? words : '', todo: cure, english: true});
+  ({sign: 'care', what: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, why: hasText(`alarm.${type}`) ? words : '', todo: qualifyCommands(cure), english: true});
+
+/**
+ * Returns a problem if call bridges are configured and none is connected.
+ * @param {DashboardData} seen
+ * @returns {Problem[]}
+ */
+function absentBridges({load}) {
+  if (!load?.callbridges.length || load.callbridges.some((bridge) => bridge.nodes.length)) return [];
+  return [{sign: 'care', what: t('no-bridge'), why: t('no-bridge.why'), todo: t('no-bridge.todo'), command: `probe callbridge ${load.callbridges[0].callbridge}`}];
+}
 
 /**
  * @param {DashboardData} seen
@@ -107,7 +124,8 @@ export function computeVerdict(seen) {
     return {sign: 'stop', title: t('silent', {node: ownName(seen)}), lead: t('silent.lead', {time: formatTime(seen.silentSince)}),
       wrongs: [], caption: t('silent.caption', {time: formatTime(seen.silentSince)})};
   }
-  const wrongs = [...lost.map(missing), ...seen.alarms.filter((each) => !TOLD_HERE.includes(each.type)).map(alarm)];
+  const wrongs = [...lost.map((peer) => missing(peer, seen.alarms)), ...seen.alarms.filter((each) => !TOLD_HERE.includes(each.type)).map(alarm),
+    ...(isServing(seen) ? absentBridges(seen) : [])];
   if (!isServing(seen)) {
     return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(seen), nodes: names}),
       wrongs: [...notice(seen), ...wrongs.map((wrong) => ({...wrong, sign: /** @type {const} */ ('stop'), link: undefined}))],
@@ -122,14 +140,17 @@ export function computeVerdict(seen) {
   if (wrongs.length) {
     return {sign: 'care', title: t('mend', {count: wrongs.length}), lead: t('mend.lead'), wrongs, caption: t('caption.well', up)};
   }
-  if (seen.load && (!seen.domain || !seen.load.users)) {
+  if (!seen.load || seen.load.nodes.some((node) => !node.answers)) {
+    return {sign: 'rest', title: t('unverified'), lead: t('unverified.lead'), wrongs, caption: t('caption.well', up)};
+  }
+  if (!seen.domain || !seen.load.users) {
     return {sign: 'rest', title: t('first'), lead: t('first.lead'), wrongs, caption: status.peers.length === 1 ? t('caption.alone') : t('caption.well', up)};
   }
   if (status.peers.length === 1) {
-    return {sign: 'well', title: t('alone'), lead: t('alone.lead'), wrongs, caption: t('caption.alone')};
+    return {sign: 'well', title: t('alone'), lead: `${t('alone.lead')} ${t('well.doctor')}`, wrongs, caption: t('caption.alone')};
   }
-  return {sign: 'well', title: t('well'), lead: t(['well.lead.none', 'well.lead.one'][status.quorum.mayLose] ?? 'well.lead', {count: status.quorum.mayLose}),
-    wrongs, caption: t('caption.well', up)};
+  const tolerance = t(['well.lead.none', 'well.lead.one'][status.quorum.mayLose] ?? 'well.lead', {count: status.quorum.mayLose});
+  return {sign: 'well', title: t('well'), lead: `${tolerance} ${t('well.doctor')}`, wrongs, caption: t('caption.well', up)};
 }
 
 /**

@@ -3,7 +3,7 @@ import {formatList, formatTime, t} from '../../shared/i18n.js';
 
 /**
  * @typedef {{kind: 'udp' | 'tcp' | 'tls', port: number, url: string}} Way
- * @typedef {{host: string, ways: Way[]}} Relay
+ * @typedef {{host: string, relayPorts: string, ways: Way[]}} Relay
  * @typedef {Way & {host: string, outcome: import('./probe.js').Outcome | null}} Attempt the outcome is null while the probe runs
  *
  * @typedef {object} TransportResult the combined result of all relays for one transport and port
@@ -11,6 +11,11 @@ import {formatList, formatTime, t} from '../../shared/i18n.js';
  * @property {number} port
  * @property {'going' | 'open' | 'closed'} is
  * @property {number} millis
+ *
+ * @typedef {object} RangeResult the result for the relay ports
+ * @property {string} ports
+ * @property {import('./range.js').PortSample[] | null} samples null until the whole check has finished
+ * @property {import('./submit.js').Submission | null} submission what became of the report to the cluster
  */
 
 /**
@@ -31,18 +36,36 @@ export function groupByTransport(tries) {
 /** @param {{kind: string, port: number}} way */
 export const transportName = ({kind, port}) => `${kind === 'udp' ? 'UDP' : 'TCP'} ${port}${kind === 'tls' ? ' (TLS)' : ''}`;
 
+/** @param {RangeResult} range */
+export function rangeState({samples}) {
+  if (!samples) return 'going';
+  if (!samples.length) return 'untested';
+  return samples.every((sample) => sample.open) ? 'open' : 'closed';
+}
+
+/** @param {RangeResult} range */
+export function rangeText(range) {
+  if (!range.samples) return t('check.is.going');
+  if (!range.samples.length) return t('not-verified');
+  return t('check.range.open', {open: range.samples.filter((sample) => sample.open).length, all: range.samples.length});
+}
+
 /**
  * @param {Attempt[]} tries
+ * @param {RangeResult} range
  * @returns {{sign: import('../../shared/components.js').Sign, title: string, lead: string, letter: string}}
  */
-export function summarize(tries) {
+export function summarize(tries, range) {
   const all = groupByTransport(tries);
   const open = all.filter((track) => track.is === 'open');
   const closed = all.filter((track) => track.is === 'closed');
   const refused = tries.some((each) => each.outcome?.cause === 'refused');
   const udp = open.some((track) => track.kind === 'udp');
-  if (all.some((track) => track.is === 'going')) {
+  if (rangeState(range) === 'going') {
     return {sign: 'rest', title: t('check.going'), lead: t('check.going.lead'), letter: ''};
+  }
+  if (rangeState(range) === 'closed') {
+    return {sign: 'stop', title: t('check.range.closed'), lead: t('check.range.closed.lead', {ports: range.ports}), letter: ''};
   }
   if (udp) {
     const down = dead(tries);
@@ -77,11 +100,13 @@ const letter = (begin, tries, all) =>
 /**
  * Composes the full report.
  * @param {Attempt[]} tries
+ * @param {RangeResult} range
  * @param {string} address as the server sees it
  */
-export const report = (tries, address) =>
+export const report = (tries, range, address) =>
   [t('check.report', {time: formatTime(Date.now()), server: location.host}), t('check.address', {address}), navigator.userAgent, '',
-    ...tries.map((each) => `${each.host} ${transportName(each)}: ${outcomeText(each)}${each.outcome?.detail ? ` (${each.outcome.detail})` : ''}`)].join('\n');
+    ...tries.map((each) => `${each.host} ${transportName(each)}: ${outcomeText(each)}${each.outcome?.detail ? ` (${each.outcome.detail})` : ''}`),
+    `UDP ${range.ports}: ${rangeText(range)}`].join('\n');
 
 /** @param {Attempt} each */
 export const outcomeText = ({outcome}) =>

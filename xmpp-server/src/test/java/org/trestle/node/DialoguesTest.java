@@ -72,6 +72,7 @@ final class DialoguesTest {
         }
         List<String> missing = commands.commands().stream()
                 .map(ConsoleCommand::words)
+                .filter(words -> !words.equals("probe outside")) // It runs without a node; see ProbeMainTest.
                 .flatMap(words -> Stream.of(words, words + " --json"))
                 .filter(words -> !answered.contains(words))
                 .toList();
@@ -108,7 +109,10 @@ final class DialoguesTest {
                 }
                 Recorder terminal = new Recorder(own, answers);
                 int exit = commands.run(invocation(line), terminal);
-                actual.append(terminal.shown.toString().replace(own.toString(), "/DATA"));
+                actual.append(terminal.shown
+                        .toString()
+                        .replace(own.toString(), "/DATA")
+                        .replaceAll("ticket-[\\w-]{40,}", "ticket-…"));
                 assertEquals("$!=".indexOf(line.charAt(0)), exit, line + "\n" + terminal.shown);
             }
         }
@@ -149,6 +153,8 @@ final class DialoguesTest {
                 Stream.of("desk", "phone", "tablet")
                         .forEach(resource ->
                                 node.cluster().directory().bind("bob@example.com", resource, resource, new byte[0]));
+            case "a call from outside" -> node.outside.call("198.51.100.7");
+            case "all three nodes answer" -> node.connectThirdNodeToDns();
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = TestClusterStatuses.full();

@@ -62,6 +62,7 @@ final class DoctorTest {
         node.settings().domain("example.com").toCompletableFuture().get(10, TimeUnit.SECONDS);
         node.status = up(TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true));
         node.zones.server("10.61.7.53", FakeZones.correctZone());
+        node.outside.call("198.51.100.7");
     }
 
     /** Returns the status with all nodes up. */
@@ -112,13 +113,29 @@ final class DoctorTest {
     private static final String MEDIA = "media from outside is relayed";
 
     @Test
-    void allIsWell() throws Exception {
+    void succeedsOnlyWithEvidence() throws Exception {
+        node.status = with(node.status, node.status.peers().subList(0, 1));
+        node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp[23].*", ""));
+        node.callBridges().add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
+        assertTrue(runDoctor(0).startsWith("NOT VERIFIED: the call bridge cb1 is not connected"), runDoctor(0));
+        node.connected("cb1.example.com");
         assertEquals("""
                 SUCCESS: users can log in, call bridges can connect, media from outside is relayed
-                yes  users can log in
-                yes  call bridges can connect
-                yes  media from outside is relayed
+                yes  users can log in: a user logged in from 198.51.100.7, 0.0 s ago
+                yes  call bridges can connect: connected: cb1
+                yes  media from outside is relayed: UDP port 3478 of xmpp1 received traffic from 198.51.100.7, 0.0 s ago
                 """, runDoctor(0));
+    }
+
+    @Test
+    void aNodeThatDoesNotAnswerIsNotASuccess() throws Exception {
+        assertTrue(runDoctor(0).startsWith("NOT VERIFIED: xmpp3 did not answer"), runDoctor(0));
+    }
+
+    @Test
+    void recordsAreNotVerifiedIfNoResolverAnswers() throws Exception {
+        node.zones.failing("10.61.7.53", Integer.MAX_VALUE);
+        assertTrue(runDoctor(0).contains("?    users can log in: not verified: no resolver answered"), runDoctor(0));
     }
 
     @Test

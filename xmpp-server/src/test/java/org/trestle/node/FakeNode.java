@@ -28,6 +28,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.net.ServerTls;
@@ -44,6 +45,7 @@ import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
+import org.trestle.node.diagnostics.alarms.StartCommandCache;
 import org.trestle.node.diagnostics.alarms.notify.FakeAlarmNotifier;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.FakeJournal;
@@ -53,6 +55,7 @@ import org.trestle.node.diagnostics.monitoring.FakeWatch;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.FakeProbe;
 import org.trestle.node.diagnostics.probe.PortProbe;
+import org.trestle.node.diagnostics.reachability.FakeReachability;
 import org.trestle.node.diagnostics.support.KnownSecrets;
 import org.trestle.node.diagnostics.support.NodeInfoCollector;
 import org.trestle.node.diagnostics.support.SupportCommands;
@@ -115,7 +118,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
     private final PkiDirectory files;
     private final Directory directory = new LocalDirectory();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
-    private final FakeNodeRpc questions = new FakeNodeRpc(Map.of(SECOND, second));
+    private final Map<NodeId, FakeNodeRpc> others = new HashMap<>(Map.of(SECOND, second));
+    private final FakeNodeRpc questions = new FakeNodeRpc(others);
     private final SessionQuery people;
     List<String> objections = List.of();
 
@@ -133,13 +137,17 @@ final class FakeNode extends FakeMembership implements XmppControl {
     final List<Alarm> remoteAlarms = new ArrayList<>();
 
     final List<Finding> hostFindings = new ArrayList<>();
-    final AlarmTracker alarms =
-            new AlarmTracker(List.of(new ClusterAlarms(cluster()), () -> localAlarms), new FrozenTimers());
+    final AlarmTracker alarms = new AlarmTracker(
+            List.of(
+                    new ClusterAlarms(cluster(), new StartCommandCache(cluster(), "systemctl start trestle")),
+                    () -> localAlarms),
+            new FrozenTimers());
     private final ActivityMonitor watch;
     final FakeZones zones = FakeZones.misconfiguredExample();
     private final DnsCommands.Dependencies dns;
     private final BridgeProbe probe;
     private final PortProbe ports;
+    final FakeReachability outside;
 
     /** The ports that no node can reach, with the error for each. */
     final Map<Integer, String> blockedPorts = new HashMap<>();
@@ -175,6 +183,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
         probe = probe(questions);
         ports(second);
         ports = ports(questions);
+        new FakeReachability(clusterOf(second), config(data), settings()::domainNames);
+        outside = new FakeReachability(cluster(), config(data), settings()::domainNames);
         nodeFiles = new NodeFiles(config(data), new NodeConfig.Tls(null, null, null), files);
         snapshots(second);
         snapshots = snapshots(questions);
@@ -247,6 +257,13 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         watch::bridgesConnected,
                         Runnable::run),
                 blockedPorts);
+    }
+
+    /** Makes the third node answer DNS checks. It answers nothing else. */
+    void connectThirdNodeToDns() {
+        FakeNodeRpc third = new FakeNodeRpc(Map.of());
+        dns(third);
+        others.put(THIRD, third);
     }
 
     /** Registers a component connection on this node. */
@@ -358,6 +375,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 syslog,
                 FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),
+                List.of(outside.capability()),
                 new FakeHostChecks(() -> hostFindings)));
         for (Capability each : all) {
             if (each instanceof SupportCommands answering) {

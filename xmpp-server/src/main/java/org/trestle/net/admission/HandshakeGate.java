@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,7 @@ public final class HandshakeGate {
     private int queued;
     private int rotation;
     private boolean sweeping;
+    private volatile Consumer<ConnectionPeer> observer = peer -> {};
 
     /** @param reserved whether an address belongs to an operator or to infrastructure; must not block */
     public HandshakeGate(
@@ -104,6 +106,11 @@ public final class HandshakeGate {
     /** The connections of this node that have no session yet. */
     public PendingConnections pending() {
         return pending;
+    }
+
+    /** Passes the client of each handshake to {@code listener}, which runs on event loops and must not block. */
+    public void observe(Consumer<ConnectionPeer> listener) {
+        observer = listener;
     }
 
     public boolean isReserved(ConnectionPeer peer) {
@@ -148,6 +155,7 @@ public final class HandshakeGate {
      * @param tlsCompleted whether the client has completed TLS, so that a refusal would waste that work
      */
     public Handshake begin(ConnectionPeer peer, ScheduledExecutorService loop, boolean tlsCompleted) {
+        observer.accept(peer);
         String address = AddressKey.of(peer.client());
         Handshake handshake =
                 new Handshake(this, address, preference(peer, address, tlsCompleted), loop, nanos.getAsLong());

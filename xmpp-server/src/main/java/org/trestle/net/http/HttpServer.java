@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class HttpServer implements PortService {
         }
     };
 
+    private volatile Consumer<HttpRequest> observer = request -> {};
     private final Settings settings;
     private final EventCounters<HttpEvent> counters = new EventCounters<>(HttpEvent.class);
     private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
@@ -170,12 +172,19 @@ public final class HttpServer implements PortService {
         return NOT_FOUND_ROUTE;
     }
 
+    /** Passes each request to {@code listener} before its route gets it. The listener must not block. */
+    public void observe(Consumer<HttpRequest> listener) {
+        observer = listener;
+    }
+
     /** Calls the route. An exception from the route is returned as a failed stage. */
     CompletionStage<HttpAnswer> answer(IncomingRequest incoming, Runnable reserve) {
         unanswered.incrementAndGet();
         CompletionStage<HttpAnswer> answer;
         try {
-            answer = incoming.route().answer(incoming.takeRequest(reserve));
+            HttpRequest request = incoming.takeRequest(reserve);
+            observer.accept(request);
+            answer = incoming.route().answer(request);
         } catch (RuntimeException failure) {
             answer = CompletableFuture.failedFuture(failure);
         }

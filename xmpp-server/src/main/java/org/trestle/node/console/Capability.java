@@ -1,6 +1,8 @@
 package org.trestle.node.console;
 
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -31,6 +33,11 @@ public interface Capability extends AutoCloseable {
      */
     default List<Finding> findings() throws ConsoleException {
         return List.of();
+    }
+
+    /** Returns the functions that are not verified if {@link #findings} fails or times out. */
+    default Set<ServerFunction> diagnosedFunctions() {
+        return EnumSet.allOf(ServerFunction.class);
     }
 
     /** Starts the capability if it is enabled on this node. */

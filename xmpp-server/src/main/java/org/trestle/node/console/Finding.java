@@ -2,6 +2,8 @@ package org.trestle.node.console;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * The result of one diagnostic check. The constructors create a problem, {@link #verified} records evidence that
@@ -34,7 +36,9 @@ public record Finding(
         /** Secrets and credentials. */
         LOGIN,
         /** The network path between the endpoints. */
-        NETWORK
+        NETWORK,
+        /** Whether clients trust a certificate that is otherwise valid. Users can override this, so it comes last. */
+        TRUST
     }
 
     public static final Fields<Finding> FIELDS = Fields.<Finding>of()
@@ -76,6 +80,28 @@ public record Finding(
      */
     public static Finding notVerified(Layer layer, Set<ServerFunction> inDoubt, String reason, String howToVerify) {
         return new Finding(CheckOutcome.NOT_VERIFIED, layer, inDoubt, reason, howToVerify, Set.of());
+    }
+
+    /** Records that these nodes did not answer. All checks produce the same finding, so the doctor lists it once. */
+    public static Finding silentNodes(List<String> nodes) {
+        return notVerified(
+                Layer.CLUSTER,
+                Set.of(),
+                String.join(", ", nodes) + " did not answer, so nothing was checked there",
+                "\"xmpp cluster status\" shows which nodes are up");
+    }
+
+    /** Returns the finding as console output: the outcome with the description, and then the remedy. */
+    public String text() {
+        return (isProblem() && functions.isEmpty() ? "WARNING: " : outcome.prefix()) + details();
+    }
+
+    /** Returns the description as one line, followed by the indented lines of the remedy. */
+    public String details() {
+        return TerminalEscaper.of(description) + "\n"
+                + remedy.lines()
+                        .map(line -> "  " + TerminalEscaper.of(line) + "\n")
+                        .collect(Collectors.joining());
     }
 
     /** Returns whether this is an outage or a warning. */

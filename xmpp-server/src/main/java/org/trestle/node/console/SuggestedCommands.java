@@ -16,6 +16,9 @@ final class SuggestedCommands {
     /** The command families that only the program {@code trestle} runs. */
     private static final List<String> WITHOUT_PROGRAM = List.of("node", "edge", "space", "call", "bridge");
 
+    /** Matches a command of one word. The verb after it distinguishes it from a word that the user typed. */
+    private static final Pattern SINGLE_WORD = Pattern.compile("(?<=\")(?!xmpp)[a-z]+(?=\" (shows|lists|reports))");
+
     private final CommandMatcher words;
 
     SuggestedCommands(CommandMatcher words) {
@@ -30,7 +33,11 @@ final class SuggestedCommands {
      */
     String forShell(String text, String program) {
         boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");
-        return SUGGESTED.matcher(text).replaceAll(found -> {
+        String qualified = SINGLE_WORD
+                .matcher(text)
+                .replaceAll(found ->
+                        (hasAll || words.find(List.of(found.group())) == null ? "" : "trestle ") + found.group());
+        return SUGGESTED.matcher(qualified).replaceAll(found -> {
             String family = found.group(1);
             boolean isProgram = family.equals("xmpp") || (hasAll && !WITHOUT_PROGRAM.contains(family));
             boolean isCommand = !words.under(List.of(family, found.group(2))).isEmpty();

@@ -12,8 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.ServerFunction;
@@ -25,6 +27,11 @@ public final class DnsCheck {
     private static final Logger log = LoggerFactory.getLogger(DnsCheck.class);
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final String SUBJECT = "dns.check";
+    private static final Finding NO_DOMAIN = Finding.notVerified(
+            Layer.NAMES,
+            Set.of(),
+            "there is no domain whose records could be checked",
+            "run \"xmpp domain <domain-name>\"");
 
     private final ClusterTopologySource sites;
     private final DnsResolver resolver;
@@ -45,8 +52,16 @@ public final class DnsCheck {
      * @param unreachable the names of the nodes that did not answer
      */
     record Report(List<ObservedFinding> seen, List<String> answered, List<String> unreachable) {
+        CheckOutcome outcome() {
+            CheckOutcome coverage =
+                    unreachable.isEmpty() && !answered.isEmpty() ? CheckOutcome.VERIFIED : CheckOutcome.NOT_VERIFIED;
+            return CheckOutcome.worst(Stream.concat(
+                    Stream.of(coverage),
+                    seen.stream().map(each -> each.finding().outcome())));
+        }
+
         boolean isOk() {
-            return seen.isEmpty() && !answered.isEmpty();
+            return outcome() == CheckOutcome.VERIFIED;
         }
     }
 
@@ -71,7 +86,8 @@ public final class DnsCheck {
     public CompletionStage<List<Finding>> checkLocally() {
         try {
             return CompletableFuture.supplyAsync(sites::now, executor)
-                    .thenCompose(site -> site == null ? CompletableFuture.completedFuture(List.of()) : found(site));
+                    .thenCompose(
+                            site -> site == null ? CompletableFuture.completedFuture(List.of(NO_DOMAIN)) : found(site));
         } catch (RejectedExecutionException busy) {
             return CompletableFuture.failedFuture(busy);
         }
@@ -106,7 +122,11 @@ public final class DnsCheck {
         String stops = String.join(
                 " ",
                 finding.stops().stream().sorted().map(ServerFunction::jsonName).toList());
-        return List.of(stops, finding.description(), finding.remedy());
+        return List.of(
+                stops,
+                finding.description(),
+                finding.remedy(),
+                finding.outcome().jsonName());
     }
 
     /** Decodes a finding and ignores affected purposes that only a later version knows. */
@@ -116,6 +136,11 @@ public final class DnsCheck {
         Arrays.stream(ServerFunction.values())
                 .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
+        // Nodes of earlier versions send only problems, without an outcome.
+        boolean isProblem = row.size() < 4 || CheckOutcome.ofJsonName(row.get(3)) == CheckOutcome.FAILED;
+        if (!isProblem) {
+            return Finding.notVerified(Layer.NAMES, Set.of(), row.get(1), row.get(2));
+        }
         return new Finding(Layer.NAMES, stops, row.get(1), row.get(2));
     }
 }

@@ -90,12 +90,14 @@ public final class DnsCommands implements Capability {
             .with("stops", Schema.list(Schema.TEXT), seen -> seen.finding().stopped())
             .with("words", Schema.TEXT, seen -> seen.finding().description())
             .with("cure", Schema.TEXT, seen -> seen.finding().remedy())
-            .with("nodes", Schema.list(Schema.TEXT), ObservedFinding::nodes);
+            .with("nodes", Schema.list(Schema.TEXT), ObservedFinding::nodes)
+            .with("result", Schema.TEXT, seen -> seen.finding().outcome().jsonName());
 
     private static final Fields<Report> REPORT = Fields.<Report>of()
             .with("success", Schema.FLAG, Report::isOk)
             .with("findings", Schema.list(SEEN), Report::seen)
             .with("silentNodes", Schema.list(Schema.TEXT), Report::unreachable)
+            .with("result", Schema.TEXT, report -> report.outcome().jsonName())
             .withText(DnsCommands::text)
             .exit(report -> report.isOk() ? 0 : 1);
 
@@ -138,10 +140,10 @@ public final class DnsCommands implements Capability {
                         (commands, request) -> commands.show()),
                 CommandDefinition.readOnly(
                         "dns expected",
-                        "",
-                        "prints the DNS records that the domain's zone needs",
+                        "[--public]",
+                        "prints the DNS records that the domain's zone needs; with --public, those of the public zone behind a NAT",
                         EXPECTED,
-                        (commands, request) -> commands.expected()),
+                        (commands, request) -> commands.expected(request.has("--public"))),
                 CommandDefinition.readOnly(
                         "dns check",
                         "",
@@ -200,6 +202,11 @@ public final class DnsCommands implements Capability {
                 .toList();
     }
 
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
+    }
+
     private DnsSettings show() {
         return new DnsSettings(
                 dependencies.changes().current().dns(),
@@ -217,7 +224,7 @@ public final class DnsCommands implements Capability {
         return site;
     }
 
-    private Expected expected() throws ConsoleException {
+    private Expected expected(boolean publicZone) throws ConsoleException {
         ClusterTopology site = site();
         String domain = site.domains().get(0);
         String browsers = site.webPort() == 0
@@ -225,14 +232,17 @@ public final class DnsCommands implements Capability {
                 : "browsers request https://" + domain
                         + "/.well-known/host-meta: configure the web server there to forward it to port "
                         + site.webPort() + " of the nodes";
-        return new Expected(ExpectedRecords.lines(site), browsers);
+        return new Expected(publicZone ? ExpectedRecords.publicLines(site) : ExpectedRecords.lines(site), browsers);
     }
 
     private static String text(Report report) {
         StringBuilder text = new StringBuilder();
         for (ObservedFinding seen : report.seen()) {
             Finding finding = seen.finding();
-            text.append(finding.stops().isEmpty() ? "WARNING: " : "FAILURE: ")
+            text.append(
+                            finding.isProblem() && finding.stops().isEmpty()
+                                    ? "WARNING: "
+                                    : finding.outcome().prefix())
                     .append(TerminalEscaper.of(finding.description()))
                     .append(" (seen from ")
                     .append(String.join(", ", seen.nodes()))
@@ -243,9 +253,12 @@ public final class DnsCommands implements Capability {
                             text.append("  ").append(TerminalEscaper.of(line)).append('\n'));
         }
         if (report.isOk()) {
-            text.append("SUCCESS: clients and call bridges find this server, whichever resolver they ask\n");
+            text.append(
+                    "SUCCESS: every resolver of every node returns the records that clients and call bridges need\n");
         }
-        report.unreachable().forEach(node -> text.append(node).append(" did not answer\n"));
+        if (!report.unreachable().isEmpty()) {
+            text.append(Finding.silentNodes(report.unreachable()).text());
+        }
         return text.toString();
     }
 

@@ -35,7 +35,7 @@ final class DnsLinter {
     private Set<InetSocketAddress> dead = Set.of();
     private final List<Finding> found = new ArrayList<>();
 
-    /** Findings about records that are correct now but would delay a future change. */
+    /** The findings that are listed last: unanswered queries, and records that would delay a future change. */
     private final List<Finding> later = new ArrayList<>();
 
     /** The faulty hosts in the records of the current service, and all hosts that have already been reported. */
@@ -58,7 +58,7 @@ final class DnsLinter {
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
         lint.found.addAll(lint.later);
-        return List.copyOf(lint.found);
+        return lint.found.stream().distinct().toList();
     }
 
     private void service(SrvService wanted, List<List<DnsReply>> servers) {
@@ -70,6 +70,9 @@ final class DnsLinter {
                 .filter(tries -> !DnsSurvey.records(tries).isEmpty())
                 .toList();
         if (answering.isEmpty()) {
+            if (wanted.isNeeded()) {
+                unanswered(wanted, DnsReply.describe(wanted.owner()));
+            }
             return;
         }
         if (knowing.isEmpty()) {
@@ -118,6 +121,14 @@ final class DnsLinter {
                             + ": clients cannot fail over there when another node fails",
                     publish(wanted));
         }
+    }
+
+    private void unanswered(SrvService wanted, String name) {
+        later.add(Finding.notVerified(
+                Layer.NAMES,
+                Set.of(wanted.purpose()),
+                "no resolver answered the queries for " + name,
+                "\"dns\" shows the resolvers of this node"));
     }
 
     private boolean isCorrect(SrvService wanted, SRVRecord record) {
@@ -291,7 +302,9 @@ final class DnsLinter {
                     subject + " names an alias (CNAME): some clients do not follow it (RFC 2782)",
                     "name the host itself, or give " + DnsReply.describe(target) + " an address of its own");
         }
-        if (addresses.isEmpty() && replies.stream().anyMatch(DnsReply::answered)) {
+        if (replies.stream().noneMatch(DnsReply::answered)) {
+            unanswered(wanted, DnsReply.describe(target));
+        } else if (addresses.isEmpty()) {
             host(
                     target,
                     stops,

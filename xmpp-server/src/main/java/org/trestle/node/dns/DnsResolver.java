@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.settings.DnsState;
@@ -66,6 +67,19 @@ public final class DnsResolver {
         this.clientFactory = clientFactory;
         cache.setMaxCache(MAX_CACHE_SECONDS);
         cache.setMaxNCache(MAX_CACHE_SECONDS);
+    }
+
+    /**
+     * Returns a resolver for a program that runs without a node.
+     *
+     * @param server the address of the only server to query; null for the resolvers of this host
+     */
+    public static DnsResolver withoutNode(@Nullable String server) throws ConsoleException {
+        DnsState state = server == null
+                ? DnsState.SYSTEM_DEFAULT
+                : DnsState.SYSTEM_DEFAULT.with(
+                        new DnsState.Zone(".", ResolverAddress.format(ResolverAddress.of(server))));
+        return new DnsResolver(() -> state, DnsResolver::readSystemResolvers);
     }
 
     private static org.xbill.DNS.Resolver over(InetSocketAddress server) {

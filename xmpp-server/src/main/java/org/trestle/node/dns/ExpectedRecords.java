@@ -96,6 +96,29 @@ final class ExpectedRecords {
                 .toList();
     }
 
+    /**
+     * Returns the records of the public zone for nodes behind a 1:1 NAT. The names are those of the internal zone, but
+     * they lead to the address that each node's relay advertises. Call bridges are inside, so they need no record.
+     */
+    static List<ZoneRecord> publicLines(ClusterTopology site) {
+        List<Node> translated = new ArrayList<>();
+        List<ZoneRecord> named = new ArrayList<>();
+        for (Node node : site.nodes()) {
+            Relay relay = node.relay();
+            boolean isNamed = NetUtil.createByteArrayFromIpAddressString(node.host()) == null;
+            if (relay != null && isNamed) {
+                named.add(new ZoneRecord(node.host() + ".", relay.host().contains(":") ? "AAAA" : "A", relay.host()));
+            }
+            translated.add(
+                    relay == null || isNamed ? node : new Node(node.name(), relay.host(), node.clientPort(), relay));
+        }
+        ClusterTopology outside = new ClusterTopology(
+                site.domains(), translated, site.componentPort(), site.sharedPort(), site.webPort());
+        return Stream.concat(lines(outside).stream(), named.stream())
+                .filter(line -> !line.owner().startsWith("_xmpp-component."))
+                .toList();
+    }
+
     private void clients(ClusterTopology site, String domain) {
         String primary = site.domains().get(0);
         site.nodes().forEach(node -> service("_xmpp-client._tcp." + domain, node.clientPort(), node, primary));

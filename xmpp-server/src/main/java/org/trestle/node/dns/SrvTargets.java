@@ -16,8 +16,9 @@ import org.xbill.DNS.Type;
  *
  * @param description a description of the answer, or of why there was none
  * @param all the targets, sorted by priority and name
+ * @param answered whether a resolver has answered, so that an empty list means that there are no records
  */
-public record SrvTargets(String description, List<Target> all) {
+public record SrvTargets(String description, List<Target> all, boolean answered) {
 
     /** @param addresses empty if the host has no address */
     public record Target(String host, int port, List<InetAddress> addresses) {}
@@ -33,7 +34,7 @@ public record SrvTargets(String description, List<Target> all) {
                     result.records().stream().map(SRVRecord.class::cast).toList();
             if (records.isEmpty()) {
                 return CompletableFuture.completedFuture(
-                        new SrvTargets(service + ": " + result.description(), List.of()));
+                        new SrvTargets(service + ": " + result.description(), List.of(), result.answered()));
             }
             CompletionStage<List<Target>> places = CompletableFuture.completedFuture(new ArrayList<>());
             for (SRVRecord record : records.stream().sorted(BY_NAME).toList()) {
@@ -42,7 +43,7 @@ public record SrvTargets(String description, List<Target> all) {
                     return some;
                 });
             }
-            return places.thenApply(all -> new SrvTargets(service + " has " + result.description(), all));
+            return places.thenApply(all -> new SrvTargets(service + " has " + result.description(), all, true));
         });
     }
 
@@ -56,7 +57,7 @@ public record SrvTargets(String description, List<Target> all) {
         });
     }
 
-    private record LookupResult(List<Record> records, String description) {}
+    private record LookupResult(List<Record> records, String description, boolean answered) {}
 
     /**
      * Returns the reply of the first resolver that has an answer. All resolvers are queried concurrently to save time.
@@ -65,7 +66,7 @@ public record SrvTargets(String description, List<Target> all) {
         List<Record> own = resolver.localRecords(name, type);
         if (!own.isEmpty()) {
             return CompletableFuture.completedFuture(
-                    new LookupResult(own, own.size() + " local records on this node (\"dns\")"));
+                    new LookupResult(own, own.size() + " local records on this node (\"dns\")", true));
         }
         CompletionStage<List<DnsReply>> all = CompletableFuture.completedFuture(new ArrayList<>());
         for (var server : resolver.servers(name)) {
@@ -79,7 +80,8 @@ public record SrvTargets(String description, List<Target> all) {
                 .map(reply -> new LookupResult(
                         reply.records(),
                         reply.describe() + (reply.answered() ? ", says " : " from ") + "the resolver "
-                                + ResolverAddress.format(reply.server())))
-                .orElseGet(() -> new LookupResult(List.of(), "no resolver is set")));
+                                + ResolverAddress.format(reply.server()),
+                        reply.answered()))
+                .orElseGet(() -> new LookupResult(List.of(), "no resolver is set", false)));
     }
 }

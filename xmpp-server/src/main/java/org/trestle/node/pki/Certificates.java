@@ -31,6 +31,7 @@ import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.ExtensionsGenerator;
+import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -158,6 +159,24 @@ public final class Certificates {
                             + certificate.getIssuerX500Principal().getName(),
                     noPath);
         }
+    }
+
+    /** Returns the certificates in a PEM or DER file, which must contain at least one. */
+    public static List<X509Certificate> read(String name, byte[] content) throws PkiException {
+        List<X509Certificate> found = new ArrayList<>();
+        for (Object object : PkiReader.read(name, content)) {
+            if (object instanceof X509CertificateHolder holder) {
+                try {
+                    found.add(new JcaX509CertificateConverter().getCertificate(holder));
+                } catch (GeneralSecurityException damaged) {
+                    throw new PkiException(name + " contains a damaged certificate", damaged);
+                }
+            }
+        }
+        if (found.isEmpty()) {
+            throw new PkiException(name + " contains no certificate");
+        }
+        return found;
     }
 
     /** Returns the SHA-256 fingerprint as colon-separated pairs of hexadecimal digits. */

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * run time of a command.
  */
 public final class ConsoleClient {
-    static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
+    public static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
     static final String SOCKET = "admin.sock";
     private static final int MAX_SOCKET_PATH_BYTES = 107;
     private static final String USAGE = """

@@ -19,7 +19,7 @@ import org.trestle.turn.probe.RelayProbe;
 import org.trestle.turn.probe.RelayProbeResult;
 
 /**
- * Probes the cluster's relays as this node's clients would use them, with credentials issued for the probe. Blocking.
+ * Probes the cluster's relays from inside the site, with credentials issued for the probe. Blocking.
  */
 public final class ClusterRelayProber {
     private static final Duration LIFETIME = Duration.ofMinutes(5);
@@ -95,8 +95,10 @@ public final class ClusterRelayProber {
     }
 
     private static ProbeTarget target(ClusterRelays.KnownRelay known, Protocol transport) throws ConsoleException {
-        InetAddress host =
-                NetUtil.createInetAddressFromIpAddressString(known.relay().host());
+        // Many NATs do not let a node reach the public addresses of its own site. The outside probe tests those.
+        String direct = known.relay().directHost();
+        InetAddress host = NetUtil.createInetAddressFromIpAddressString(
+                direct.isEmpty() ? known.relay().host() : direct);
         if (host == null) {
             throw new ConsoleException("the relay of " + known.name() + " does not announce an IP address, but "
                     + known.relay().host());

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,6 +79,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private volatile Subscription rows = () -> {};
     private volatile Subscription serving = () -> {};
     private volatile List<KnownRelay> known = List.of();
+    private volatile Set<InetAddress> advertised = Set.of();
     private volatile List<Service> services = List.of();
     private volatile Set<Integer> retired = Set.of();
 
@@ -198,6 +200,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 .thenComparing(each -> each.relay().load())
                 .thenComparing(each -> each.relay().node()));
         known = List.copyOf(fresh);
+        advertised = relayedPorts().stream().map(RelayedPorts::address).collect(Collectors.toUnmodifiableSet());
         NodeRelay running = ownRelay.get();
         if (running != null && mine != null) {
             running.setRoutesToOthers(DirectRoutePlanner.toOthers(mine, relays));
@@ -330,6 +333,11 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 .filter(each -> each.alive() && each.relay().accepting())
                 .map(KnownRelay::relay)
                 .toList();
+    }
+
+    /** Returns the addresses that the cluster's relays advertise. Does not block. */
+    public Set<InetAddress> advertisedAddresses() {
+        return advertised;
     }
 
     /** Returns the addresses and port ranges of the cluster's relays. */

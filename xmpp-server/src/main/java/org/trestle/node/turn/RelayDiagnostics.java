@@ -50,7 +50,7 @@ final class RelayDiagnostics {
                 }
             }
         }
-        return List.of();
+        return List.of(Finding.verified(Layer.NETWORK, Set.of(), "the relays forward packets inside the site"));
     }
 
     private static Finding broken(ProbeReport probed, KnownRelay other) {

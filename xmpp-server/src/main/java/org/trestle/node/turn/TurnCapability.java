@@ -2,12 +2,14 @@ package org.trestle.node.turn;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.ServerFunction;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.shell.ConsoleException;
 
@@ -54,6 +56,11 @@ public final class TurnCapability implements Capability {
     @Override
     public List<Finding> findings() throws ConsoleException {
         return new RelayDiagnostics(turn).now();
+    }
+
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of(ServerFunction.MEDIA);
     }
 
     @Override

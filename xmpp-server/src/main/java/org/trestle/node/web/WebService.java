@@ -31,6 +31,7 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.metrics.MetricsScraper;
+import org.trestle.node.diagnostics.reachability.EvidenceRoute;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
@@ -70,6 +71,7 @@ public final class WebService {
      * @param accepting whether the node accepts new clients; false while it is draining
      * @param commands the console commands
      * @param apiV1 the dependencies of the {@code /api/v1} API
+     * @param evidence accepts the reports of checks from outside
      * @param join admits guests to calls
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
@@ -91,6 +93,7 @@ public final class WebService {
             List<ConsoleCommand<?>> commands,
             ApiV1Route.Parts apiV1,
             ClusterRelays relays,
+            EvidenceRoute evidence,
             JoinRoute join,
             FailoverHosts others,
             HttpRoute challenges,
@@ -128,7 +131,9 @@ public final class WebService {
                         parts.scraper(),
                         client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
                         parts.administrators()),
-                new RelayCheckRoute(parts.relays(), parts.administrators(), web.openRelayCheck()),
+                new RelayCheckRoute(
+                        parts.relays(), parts.administrators(), web.openRelayCheck(), parts.evidence()::isOutside),
+                parts.evidence(),
                 new PageRoute(parts.pages(), parts.commands(), parts.others())));
         return all;
     }
@@ -145,6 +150,7 @@ public final class WebService {
                 new CrossOrigin(
                         new BoshRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
                 parts.challenges(),
+                parts.evidence().identityRoute(),
                 parts.join());
     }
 

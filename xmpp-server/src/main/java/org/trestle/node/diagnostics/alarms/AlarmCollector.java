@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.node.console.Await;
@@ -56,7 +57,16 @@ public final class AlarmCollector {
 
     /** Returns all alarms, starting with this node's. It blocks for a few seconds if a node does not respond. */
     public List<ReportedAlarm> now() throws ConsoleException {
-        return merged(Await.done(query.query(SUBJECT), QUERY_TIMEOUT).rows());
+        return now(silent -> {});
+    }
+
+    /** Like {@link #now()}, but passes the nodes that did not respond to {@code onSilent} if there are any. */
+    List<ReportedAlarm> now(Consumer<List<String>> onSilent) throws ConsoleException {
+        ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);
+        if (!replies.unresponsive().isEmpty()) {
+            onSilent.accept(replies.unresponsive());
+        }
+        return merged(replies.rows());
     }
 
     private List<ReportedAlarm> merged(Map<String, List<List<String>>> rows) {

@@ -70,7 +70,8 @@ public final class AlarmCommands implements Capability {
                 "",
                 "shows the active alarms of all nodes, with their remedies",
                 ALARMS,
-                (commands, request) -> commands.alarms.now()));
+                (commands, request) -> commands.alarms.now(silent -> request.progress(
+                        String.join(", ", silent) + " did not answer: alarms raised there are not shown"))));
     }
 
     @Override

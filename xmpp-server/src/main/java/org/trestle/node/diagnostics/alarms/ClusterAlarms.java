@@ -1,5 +1,6 @@
 package org.trestle.node.diagnostics.alarms;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,15 +12,21 @@ import org.trestle.cluster.api.NodeRole;
 
 /** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
-    private final Cluster cluster;
+    /** A node that has been down for less time is probably restarting, and removing it would be a mistake. */
+    private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
 
-    public ClusterAlarms(Cluster cluster) {
+    private final Cluster cluster;
+    private final StartCommandCache startCommands;
+
+    public ClusterAlarms(Cluster cluster, StartCommandCache startCommands) {
+        this.startCommands = startCommands;
         this.cluster = cluster;
     }
 
     @Override
     public List<Alarm> now() {
         ClusterStatus status = cluster.status();
+        startCommands.refresh(status.peers());
         List<Alarm> alarms = new ArrayList<>();
         if (status.role() == NodeRole.NO_QUORUM) {
             alarms.add(new Alarm(
@@ -39,11 +46,22 @@ public final class ClusterAlarms implements AlarmTracker.Source {
                         peer.name(),
                         "connectFailure",
                         "the node " + peer.name() + " (" + peer.cluster() + ") is unreachable",
-                        "start it; if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""));
+                        remedy(peer)));
             }
         }
         addDuplicateMembers(status, alarms);
         return alarms;
+    }
+
+    private String remedy(ClusterStatus.Peer peer) {
+        Duration down = peer.lastHeard();
+        boolean mayBeLost = down == null || down.compareTo(SUGGEST_REMOVAL_AFTER) > 0;
+        return "start it on " + peer.cluster().host() + ": \"" + startCommands.of(peer)
+                + "\"; if it is running, open TCP port "
+                + peer.cluster().port() + " between the nodes"
+                + (mayBeLost
+                        ? "; only if it is permanently lost, run \"xmpp cluster remove " + peer.name() + "\""
+                        : "");
     }
 
     /** Detects a reinstalled node that joined with its old address while its former identity is still a member. */

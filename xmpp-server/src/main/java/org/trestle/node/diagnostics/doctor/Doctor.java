@@ -2,7 +2,6 @@ package org.trestle.node.diagnostics.doctor;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +20,6 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -35,10 +33,16 @@ public final class Doctor implements Capability {
     private static final int THREADS = 16;
 
     private final List<Capability> parts;
+    private final Duration timeout;
     private final ThreadPoolExecutor threads;
 
     /** @param parts the capabilities to check */
     public Doctor(List<Capability> parts) {
+        this(parts, TIMEOUT);
+    }
+
+    Doctor(List<Capability> parts, Duration timeout) {
+        this.timeout = timeout;
         this.parts = List.copyOf(parts);
         // The queue holds the checks of two concurrent commands.
         ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
@@ -63,47 +67,47 @@ public final class Doctor implements Capability {
     public static List<CommandDefinition<Doctor, ?>> definitions() {
         return List.of(CommandDefinition.readOnly(
                 "xmpp doctor",
-                "",
-                "checks that users, call bridges and media can connect, and names causes and remedies",
+                "[--strict]",
+                "checks that users, call bridges and media can connect, and names causes and remedies; with --strict, the exit code is 2 if a check is not verified",
                 DoctorReport.FIELDS,
-                (doctor, request) -> doctor.diagnose()));
+                (doctor, request) -> doctor.diagnose(request.has("--strict"))));
     }
 
     /** Runs the checks. Blocks for at most a few seconds. */
-    DoctorReport diagnose() throws ConsoleException {
-        long end = System.nanoTime() + TIMEOUT.toNanos();
-        Map<String, Future<List<Finding>>> checks = new LinkedHashMap<>();
+    DoctorReport diagnose(boolean strict) throws ConsoleException {
+        long end = System.nanoTime() + timeout.toNanos();
+        Map<Capability, Future<List<Finding>>> checks = new LinkedHashMap<>();
         try {
-            parts.forEach(part -> checks.put(part.name(), threads.submit(part::findings)));
+            parts.forEach(part -> checks.put(part, threads.submit(part::findings)));
         } catch (RejectedExecutionException busy) {
             checks.values().forEach(check -> check.cancel(true));
             throw new ConsoleException(
                     ErrorCategory.BUSY, "other doctor commands are running; try again in a few seconds", busy);
         }
         List<Finding> findings = new ArrayList<>();
-        checks.forEach((name, check) -> {
+        checks.forEach((part, check) -> {
             try {
                 findings.addAll(check.get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS));
             } catch (TimeoutException late) {
                 check.cancel(true);
-                findings.add(incomplete(name, "the check timed out"));
+                findings.add(incomplete(part, "the check timed out"));
             } catch (ExecutionException failed) {
-                log.warn("the check of {} failed", name, failed);
-                findings.add(incomplete(name, Failures.describe(Failures.cause(failed))));
+                log.warn("the check of {} failed", part.name(), failed);
+                findings.add(incomplete(part, Failures.describe(Failures.cause(failed))));
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
-                findings.add(incomplete(name, "this node is stopping"));
+                findings.add(incomplete(part, "this node is stopping"));
             }
         });
-        return new DoctorReport(findings);
+        return new DoctorReport(findings, strict);
     }
 
-    /** A check that did not finish might have found any outage, so it leaves every function unverified. */
-    private static Finding incomplete(String check, String reason) {
+    /** A check that did not finish might have found an outage, so the functions that it covers are not verified. */
+    private static Finding incomplete(Capability part, String reason) {
         return Finding.notVerified(
                 Finding.Layer.MACHINE,
-                EnumSet.allOf(ServerFunction.class),
-                check + ": " + reason,
+                part.diagnosedFunctions(),
+                part.name() + ": " + reason,
                 "run \"xmpp doctor\" again");
     }
 

@@ -1,7 +1,7 @@
 package org.trestle.node.diagnostics.doctor;
 
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,20 +9,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.Schema;
 import org.trestle.node.console.ServerFunction;
-import org.trestle.turn.journal.TerminalEscaper;
 
 /**
  * The result of the doctor: which functions are verified, which have failed, and which could not be verified.
  *
  * @param checks the results of all checks, with the root cause first: outages before warnings, and lower layers before
  *     the layers that depend on them
+ * @param strict whether a check that is not verified affects the exit code; by default only an outage does
  */
-public record DoctorReport(List<Finding> checks) {
+public record DoctorReport(List<Finding> checks, boolean strict) {
     private static final Comparator<Finding> CAUSE_FIRST = Comparator.comparing(
                     Finding::outcome, Comparator.<CheckOutcome>reverseOrder())
             .thenComparing(finding -> finding.functions().isEmpty())
@@ -30,7 +31,7 @@ public record DoctorReport(List<Finding> checks) {
             .thenComparing(finding ->
                     finding.functions().stream().min(Comparator.naturalOrder()).orElse(ServerFunction.MEDIA));
 
-    /** @param because the check that decides the outcome; null if no check covers the function */
+    /** @param because the check that decides the outcome; null if the function is not in use */
     private record Answer(
             ServerFunction function,
             CheckOutcome outcome,
@@ -39,6 +40,7 @@ public record DoctorReport(List<Finding> checks) {
     private static final Fields<Answer> ANSWER = Fields.<Answer>of()
             .with("question", Schema.TEXT, answer -> answer.function().jsonName())
             .with("works", Schema.FLAG, answer -> answer.outcome() == CheckOutcome.VERIFIED)
+            .with("result", Schema.TEXT, answer -> answer.outcome().jsonName())
             .optional(
                     "because",
                     Finding.FIELDS,
@@ -55,19 +57,33 @@ public record DoctorReport(List<Finding> checks) {
                     report -> report.with(CheckOutcome.NOT_VERIFIED).stream()
                             .map(Finding::description)
                             .toList())
+            .with("result", Schema.TEXT, report -> report.outcome().jsonName())
+            .with("checks", Schema.list(Finding.FIELDS), DoctorReport::checks)
             .withText(DoctorReport::text)
-            .exit(report -> report.outcome() == CheckOutcome.FAILED ? 1 : 0);
+            .exit(DoctorReport::exitCode);
 
     public DoctorReport {
         Set<ServerFunction> refused = checks.stream()
                 .filter(finding -> finding.layer() == Layer.LOGIN)
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
-        checks = checks.stream()
+        checks = Stream.concat(checks.stream(), uncovered(checks))
                 .map(finding -> explaining(finding, refused))
                 .distinct()
                 .sorted(CAUSE_FIRST)
                 .toList();
+    }
+
+    /** Call bridges are optional, but every server has users and media, so silence about them is not a success. */
+    private static Stream<Finding> uncovered(List<Finding> checks) {
+        return Stream.of(ServerFunction.LOGINS, ServerFunction.MEDIA)
+                .filter(function ->
+                        checks.stream().noneMatch(check -> check.functions().contains(function)))
+                .map(function -> Finding.notVerified(
+                        Layer.NETWORK,
+                        Set.of(function),
+                        "no check has evidence that " + function.description(),
+                        "make a call from outside the firewall"));
     }
 
     /** Promotes a finding that may explain refused credentials to a cause of that outage. */
@@ -79,63 +95,75 @@ public record DoctorReport(List<Finding> checks) {
                 : new Finding(finding.layer(), explained, finding.description(), finding.remedy());
     }
 
+    /** A warning is a verified observation that breaks nothing, so it does not prevent success. */
     private CheckOutcome outcome() {
-        return CheckOutcome.worst(answers().stream().map(Answer::outcome));
+        if (checks.stream().anyMatch(check -> !check.stops().isEmpty())) {
+            return CheckOutcome.FAILED;
+        }
+        return with(CheckOutcome.NOT_VERIFIED).isEmpty() ? CheckOutcome.VERIFIED : CheckOutcome.NOT_VERIFIED;
+    }
+
+    private int exitCode() {
+        return switch (outcome()) {
+            case VERIFIED -> 0;
+            case FAILED -> 1;
+            case NOT_VERIFIED -> strict ? CheckResult.EXIT_NOT_SERVING : 0;
+        };
     }
 
     private List<Finding> with(CheckOutcome outcome) {
         return checks.stream().filter(check -> check.outcome() == outcome).toList();
     }
 
+    /** A function works only if a check proves it, and no other check has failed or leaves it in doubt. */
     private List<Answer> answers() {
         return Stream.of(ServerFunction.values())
                 .map(function -> checks.stream()
                         .filter(check -> check.functions().contains(function))
                         .findFirst()
                         .map(worst -> new Answer(function, worst.outcome(), worst))
-                        .orElse(new Answer(function, CheckOutcome.VERIFIED, null)))
+                        .orElse(new Answer(function, CheckOutcome.NOT_VERIFIED, null)))
+                .toList();
+    }
+
+    private List<String> working() {
+        return answers().stream()
+                .filter(answer -> answer.outcome() == CheckOutcome.VERIFIED)
+                .map(answer -> answer.function().description())
                 .toList();
     }
 
     /** Returns the check that the first line reports: the root cause, or else the first missing evidence. */
     private Optional<Finding> leading() {
         return checks.stream()
-                .filter(check -> check.isProblem()
-                        || (check.outcome() == CheckOutcome.NOT_VERIFIED
-                                && !check.functions().isEmpty()))
+                .filter(check -> check.outcome() != CheckOutcome.VERIFIED)
                 .findFirst();
     }
 
     private String headline() {
-        return leading()
-                .map(Finding::description)
-                .orElseGet(() -> answers().stream()
-                        .map(answer -> answer.function().description())
-                        .collect(Collectors.joining(", ")));
+        return leading().map(Finding::description).orElse(String.join(", ", working()));
     }
 
     private String text() {
-        boolean isWarning =
-                outcome() != CheckOutcome.FAILED && !with(CheckOutcome.FAILED).isEmpty();
         StringBuilder text =
-                new StringBuilder(isWarning ? "WARNING: " : outcome().prefix());
-        List<Finding> printed = new ArrayList<>();
-        leading()
-                .ifPresentOrElse(
-                        first -> append(text, first, printed),
-                        () -> text.append(headline()).append('\n'));
+                new StringBuilder(leading().map(Finding::text).orElse(outcome().prefix() + headline() + "\n"));
+        Set<Finding> printed = new HashSet<>();
+        leading().ifPresent(printed::add);
         for (Answer answer : answers()) {
             text.append(marker(answer.outcome())).append(answer.function().description());
             Finding because = answer.because();
-            if (because == null || printed.contains(because)) {
-                text.append('\n');
+            if (because == null) {
+                text.append(": not in use\n");
+            } else if (printed.add(because)) {
+                text.append(answer.outcome() == CheckOutcome.NOT_VERIFIED ? ": not verified: " : ": ")
+                        .append(because.details());
             } else {
-                append(text.append(": "), because, printed);
+                text.append(answer.outcome() == CheckOutcome.NOT_VERIFIED ? ": not verified\n" : "\n");
             }
         }
         for (Finding check : checks) {
-            if (!printed.contains(check) && check.outcome() != CheckOutcome.VERIFIED) {
-                append(text.append(check.isProblem() ? "also: " : "not verified: "), check, printed);
+            if (check.outcome() != CheckOutcome.VERIFIED && printed.add(check)) {
+                text.append(check.isProblem() ? "also: " : "not verified: ").append(check.details());
             }
         }
         return text.toString();
@@ -147,14 +175,5 @@ public record DoctorReport(List<Finding> checks) {
             case NOT_VERIFIED -> "?    ";
             case FAILED -> "no   ";
         };
-    }
-
-    private static void append(StringBuilder text, Finding finding, List<Finding> printed) {
-        text.append(TerminalEscaper.of(finding.description())).append('\n');
-        finding.remedy()
-                .lines()
-                .forEach(line ->
-                        text.append("  ").append(TerminalEscaper.of(line)).append('\n'));
-        printed.add(finding);
     }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.dns.SrvTargets;
 import org.trestle.node.dns.SrvTargets.Target;
@@ -115,12 +119,36 @@ public final class BridgeProbe {
 
     /** Returns whether any call bridge is connected to any node. */
     boolean isAnyConnected() {
-        String domain = parts.settings().domain();
-        return parts.callBridges().list().stream()
-                .anyMatch(bridge -> !parts.cluster()
+        return parts.callBridges().list().stream().anyMatch(this::isConnected);
+    }
+
+    private boolean isConnected(CallBridge bridge) {
+        return parts.settings().domainNames().stream()
+                .anyMatch(domain -> !parts.cluster()
                         .directory()
                         .attachments(bridge.name() + "." + domain)
                         .isEmpty());
+    }
+
+    /** Only a connection proves that a call bridge has the right address and secret. */
+    List<Finding> connections() {
+        List<String> connected = new ArrayList<>();
+        List<String> absent = new ArrayList<>();
+        parts.callBridges().list().forEach(bridge -> (isConnected(bridge) ? connected : absent).add(bridge.name()));
+        Set<ServerFunction> bridges = Set.of(ServerFunction.BRIDGES);
+        List<Finding> found = new ArrayList<>();
+        if (!connected.isEmpty()) {
+            found.add(Finding.verified(Layer.LOGIN, bridges, "connected: " + String.join(", ", connected)));
+        }
+        if (!absent.isEmpty()) {
+            found.add(Finding.notVerified(
+                    Layer.LOGIN,
+                    connected.isEmpty() ? bridges : Set.of(),
+                    (absent.size() == 1 ? "the call bridge " : "the call bridges ") + String.join(", ", absent)
+                            + (absent.size() == 1 ? " is" : " are") + " not connected",
+                    "start the call bridge; \"probe callbridge " + absent.get(0) + "\" tests its path to the nodes"));
+        }
+        return found;
     }
 
     private CompletionStage<List<ProbeStep>> probeAddresses(String jid, String domain, SrvTargets places) {

@@ -175,6 +175,9 @@ public final class PortProbe {
                         purpose == ServerFunction.LOGINS ? shared : Set.of()));
             }
         }
+        if (!answers.unresponsive().isEmpty()) {
+            found.add(Finding.silentNodes(answers.unresponsive()));
+        }
         return found;
     }
 

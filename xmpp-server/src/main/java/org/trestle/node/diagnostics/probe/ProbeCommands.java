@@ -11,6 +11,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.Fields;
@@ -34,10 +35,15 @@ public final class ProbeCommands implements Capability {
     private record NodeResult(String node, List<ProbeStep> steps) {}
 
     private record ProbeResults(List<NodeResult> results, List<String> silent) {
+        CheckOutcome outcome() {
+            if (!results.stream().allMatch(result -> result.steps().stream().allMatch(ProbeStep::success))) {
+                return CheckOutcome.FAILED;
+            }
+            return results.isEmpty() || !silent.isEmpty() ? CheckOutcome.NOT_VERIFIED : CheckOutcome.VERIFIED;
+        }
+
         boolean succeeded() {
-            return !results.isEmpty()
-                    && results.stream()
-                            .allMatch(result -> result.steps().stream().allMatch(ProbeStep::success));
+            return outcome() == CheckOutcome.VERIFIED;
         }
     }
 
@@ -54,6 +60,7 @@ public final class ProbeCommands implements Capability {
             .with("success", Schema.FLAG, ProbeResults::succeeded)
             .with("nodes", Schema.list(NODE_RESULT), ProbeResults::results)
             .with("silentNodes", Schema.list(Schema.TEXT), ProbeResults::silent)
+            .with("result", Schema.TEXT, results -> results.outcome().jsonName())
             .withText(ProbeCommands::text)
             .exit(results -> results.succeeded() ? 0 : 1);
 
@@ -91,7 +98,13 @@ public final class ProbeCommands implements Capability {
         Await.done(misnamed, TIMEOUT).stream()
                 .map(step -> new Finding(Finding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
                 .forEach(findings::add);
+        findings.addAll(probe.connections());
         return findings;
+    }
+
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
     }
 
     private ProbeResults callBridge(Request request) throws ConsoleException {
@@ -115,7 +128,7 @@ public final class ProbeCommands implements Capability {
      */
     private static String verdict(ProbeResults results) {
         if (results.succeeded()) {
-            return "SUCCESS: the call bridge can connect, as tested from "
+            return "SUCCESS: the nodes are ready for the call bridge, as tested from "
                     + String.join(
                             ", ",
                             results.results().stream().map(NodeResult::node).toList()) + "\n";
@@ -128,7 +141,7 @@ public final class ProbeCommands implements Capability {
                 .map(failed -> "FAILURE: from " + failed.getKey() + ": "
                         + TerminalEscaper.of(failed.getValue().description()) + "\n  "
                         + failed.getValue().remedy() + "\n")
-                .orElse("FAILURE: no node has answered; \"xmpp cluster status\" says which are up\n");
+                .orElseGet(() -> Finding.silentNodes(results.silent()).text());
     }
 
     private static String text(ProbeResults results) {

@@ -2,9 +2,12 @@ package org.trestle.node.web.pages;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
@@ -28,9 +31,15 @@ public final class RelayCheckRoute implements JsonRoute {
     private final ClusterRelays relays;
     private final AdminAuthenticator administrators;
     private final boolean open;
+    private final Predicate<InetAddress> outside;
 
-    /** @param open whether the route is available without a login */
-    public RelayCheckRoute(ClusterRelays relays, AdminAuthenticator administrators, boolean open) {
+    /**
+     * @param open whether the route is available without a login
+     * @param outside selects the addresses outside the firewall, from which the relay ports can be tested
+     */
+    public RelayCheckRoute(
+            ClusterRelays relays, AdminAuthenticator administrators, boolean open, Predicate<InetAddress> outside) {
+        this.outside = outside;
         this.relays = relays;
         this.administrators = administrators;
         this.open = open;
@@ -60,7 +69,11 @@ public final class RelayCheckRoute implements JsonRoute {
                     "cannot issue credentials for the relays; allow them with \"turn "
                             + "short_term_credentials_mode enable\"");
         }
+        String asked = request.parameter("address");
+        InetAddress address =
+                asked == null ? request.client().getAddress() : NetUtil.createInetAddressFromIpAddressString(asked);
         return JsonResponses.of(HttpResponseStatus.OK, json -> {
+            json.writeBooleanField("outside", address != null && outside.test(address));
             json.writeStringField("address", request.client().getHostString());
             json.writeStringField("username", login.username());
             json.writeStringField("credential", login.password());
@@ -76,6 +89,9 @@ public final class RelayCheckRoute implements JsonRoute {
     private static void relay(JsonGenerator json, RelayAnnouncement relay) throws IOException {
         json.writeStartObject();
         json.writeStringField("host", relay.host());
+        json.writeStringField(
+                "relayPorts",
+                relay.relayPorts().first() + "-" + relay.relayPorts().last());
         json.writeArrayFieldStart("ways");
         writeUrl(json, "udp", "turn", relay.host(), relay.port());
         writeUrl(json, "tcp", "turn", relay.host(), relay.port());

@@ -1,0 +1,43 @@
+package org.trestle.node;
+
+import ch.qos.logback.classic.Level;
+import java.io.FileDescriptor;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.console.CommandDispatcher;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
+import org.trestle.node.shell.Invocation;
+
+/** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
+public final class ProbeMain {
+    static {
+        Locale.setDefault(Locale.ROOT); // see Main
+    }
+
+    private ProbeMain() {}
+
+    /** @param args the words after {@code probe} */
+    public static void main(String[] args) throws IOException {
+        if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
+            root.setLevel(Level.OFF); // the first line of output must be the cause
+        }
+        System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
+    }
+
+    static int run(List<String> args, PrintStream out) throws IOException {
+        List<String> typed = new ArrayList<>(List.of("probe"));
+        typed.addAll(args);
+        // The other commands are listed so that the remedies that name them get the prefix "trestle".
+        List<ConsoleCommand<?>> commands =
+                new ArrayList<>(Capabilities.described().commands());
+        ConsoleCommand<?> probe = OutsideProbeCommand.command();
+        commands.replaceAll(command -> command.words().equals(probe.words()) ? probe : command);
+        return new CommandDispatcher(commands).run(new Invocation("trestle", typed), new Help.OutputOnlyTerminal(out));
+    }
+}

@@ -1,0 +1,64 @@
+package org.trestle.node.diagnostics.outside;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.trestle.node.console.CheckOutcome;
+
+/**
+ * The result of one check that was made from outside the firewall.
+ *
+ * @param host the address or name that was tested
+ * @param port the port that was tested; 0 if the subject has none
+ * @param remedy empty if the check is verified
+ */
+public record OutsideCheck(
+        Subject subject, String host, int port, CheckOutcome outcome, String description, String remedy) {
+
+    /** What a check tests. */
+    public enum Subject {
+        /** DNS does not lead clients of a domain to any usable address. */
+        DOMAIN,
+        /** One of the DNS records that clients use. */
+        DNS,
+        CERTIFICATE,
+        /** A port for XMPP clients, up to the offer of SASL mechanisms. */
+        CLIENT_PORT,
+        /** A name at which guests open the join page. */
+        JOIN_NAME,
+        TURN_UDP,
+        /** TURN over TCP or TLS. */
+        TURN_TCP,
+        RELAY_RANGE
+    }
+
+    static OutsideCheck verified(Subject subject, String host, int port, String evidence) {
+        return new OutsideCheck(subject, host, port, CheckOutcome.VERIFIED, evidence, "");
+    }
+
+    static OutsideCheck failed(Subject subject, String host, int port, String description, String remedy) {
+        return new OutsideCheck(subject, host, port, CheckOutcome.FAILED, description, remedy);
+    }
+
+    static OutsideCheck notVerified(Subject subject, String host, int port, String reason, String remedy) {
+        return new OutsideCheck(subject, host, port, CheckOutcome.NOT_VERIFIED, reason, remedy);
+    }
+
+    List<String> row() {
+        return List.of(subject.name(), host, Integer.toString(port), outcome.jsonName(), description, remedy);
+    }
+
+    /** Decodes a row. The result is empty if only a later version knows the subject. */
+    static Optional<OutsideCheck> of(List<String> row) {
+        return Stream.of(Subject.values())
+                .filter(subject -> subject.name().equals(row.get(0)))
+                .findFirst()
+                .map(subject -> new OutsideCheck(
+                        subject,
+                        row.get(1),
+                        Integer.parseInt(row.get(2)),
+                        CheckOutcome.ofJsonName(row.get(3)),
+                        row.get(4),
+                        row.get(5)));
+    }
+}

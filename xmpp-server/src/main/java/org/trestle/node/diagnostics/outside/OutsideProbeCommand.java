@@ -1,0 +1,179 @@
+package org.trestle.node.diagnostics.outside;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.HostNames;
+import org.trestle.node.config.HostName;
+import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.pki.Certificates;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.journal.TerminalEscaper;
+
+/** The command {@code trestle probe outside}, which runs without a node. */
+public final class OutsideProbeCommand {
+    private static final String WORDS = "probe outside";
+    private static final String USAGE = "<ticket-or-domain> [--resolver ADDRESS] [--ca PATH]";
+    private static final String SUMMARY =
+            "tests DNS names, certificates, client ports and relays from a machine outside the firewall, without a node";
+
+    /** The exit code if nothing has failed, but something could not be verified. */
+    private static final int EXIT_NOT_VERIFIED = 2;
+
+    /**
+     * @param submitted whether a node has accepted the report
+     * @param note what became of the report; empty if there is no ticket
+     * @param command the command that submits the report by hand; null if that is unnecessary or useless
+     */
+    private record Run(
+            OutsideReport report,
+            boolean submitted,
+            String note,
+            @Nullable String command) {}
+
+    private static final Fields<OutsideCheck> CHECK = Fields.<OutsideCheck>of()
+            .with(
+                    "subject",
+                    Schema.TEXT,
+                    check -> check.subject().name().toLowerCase(Locale.ROOT).replace('_', '-'))
+            .with("host", Schema.TEXT, OutsideCheck::host)
+            .with("port", Schema.NUMBER, OutsideCheck::port)
+            .with("result", Schema.TEXT, check -> check.outcome().jsonName())
+            .with("words", Schema.TEXT, OutsideCheck::description)
+            .with("cure", Schema.TEXT, OutsideCheck::remedy);
+
+    private static final Fields<Run> FIELDS = Fields.<Run>of()
+            .with("success", Schema.FLAG, run -> run.report().outcome() == CheckOutcome.VERIFIED)
+            .with("result", Schema.TEXT, run -> run.report().outcome().jsonName())
+            .with("checks", Schema.list(CHECK), run -> run.report().checks())
+            .with("submitted", Schema.FLAG, Run::submitted)
+            .optional("submitCommand", Schema.TEXT, Run::command)
+            .withText(OutsideProbeCommand::text)
+            .exit(run -> switch (run.report().outcome()) {
+                case VERIFIED -> 0;
+                case FAILED -> 1;
+                case NOT_VERIFIED -> EXIT_NOT_VERIFIED;
+            });
+
+    private OutsideProbeCommand() {}
+
+    /** Returns the command that runs the probe on this machine. */
+    public static ConsoleCommand<?> command() {
+        return ConsoleCommand.readOnly(WORDS, USAGE, SUMMARY, FIELDS, OutsideProbeCommand::run);
+    }
+
+    /** Returns the definition that a node lists in its help. A node is not outside, so it refuses to run the command. */
+    public static <T> CommandDefinition<T, ?> definition() {
+        return CommandDefinition.readOnly(WORDS, USAGE, SUMMARY, FIELDS, (node, request) -> {
+            throw new ConsoleException(
+                    "a node cannot run this command; run it in a shell on a machine outside the firewall");
+        });
+    }
+
+    private static Run run(Request request) throws ConsoleException, IOException {
+        ProbeTicket ticket = ticket(request.argument(0));
+        CertificateTrust trust = new CertificateTrust(privateRoots(request.option("--ca")));
+        DnsResolver resolver = DnsResolver.withoutNode(request.option("--resolver"));
+        ExecutorService threads = Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, "probe");
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            OutsideProbe probe = new OutsideProbe(ticket, resolver, trust, threads);
+            OutsideReport report = probe.run();
+            if (ticket.inside().contains(report.from())) {
+                throw new ConsoleException("the relays see this machine at the inside address " + report.from()
+                        + ", so its results say nothing about the outside; run the probe on a machine on the Internet");
+            }
+            return ticket.token().isEmpty() ? new Run(report, false, "", null) : submit(probe, report);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private static Run submit(OutsideProbe probe, OutsideReport report) {
+        ReportSender.Reply reply = probe.submit(report);
+        if (reply == null) {
+            return new Run(
+                    report,
+                    false,
+                    "No node is reachable over HTTPS. To give these results to the doctor, run this on a node:",
+                    "trestle probe report " + report.encode());
+        }
+        return reply.refusal() == null
+                ? new Run(report, true, "The cluster has received these results; \"trestle doctor\" uses them.", null)
+                : new Run(report, false, "The cluster has refused these results: " + reply.refusal(), null);
+    }
+
+    private static ProbeTicket ticket(String argument) throws ConsoleException {
+        if (!argument.strip().startsWith(ProbeTicket.PREFIX) || argument.contains(".")) {
+            String domain = argument.replaceFirst("\\.$", "");
+            String problem = HostName.problem(HostNames.ascii(domain));
+            if (problem != null) {
+                throw new ConsoleException("give an XMPP domain such as example.com, or the ticket that "
+                        + "\"trestle probe ticket\" prints on a node");
+            }
+            return ProbeTicket.ofDomain(domain);
+        }
+        ProbeTicket ticket = ProbeTicket.decode(argument);
+        if (ticket.expires().isBefore(Instant.now())) {
+            throw new ConsoleException(
+                    "the ticket expired at " + ticket.expires() + "; run \"trestle probe ticket\" on a node again");
+        }
+        return ticket;
+    }
+
+    private static List<X509Certificate> privateRoots(@Nullable String file) throws ConsoleException {
+        if (file == null) {
+            return List.of();
+        }
+        try {
+            return Certificates.read(file, Files.readAllBytes(Path.of(file)));
+        } catch (IOException unreadable) {
+            throw new ConsoleException("cannot read " + file + ": check its name and its permissions", unreadable);
+        } catch (PkiException invalid) {
+            throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
+        }
+    }
+
+    private static String text(Run run) {
+        StringBuilder text = new StringBuilder();
+        Set<String> remedies = new HashSet<>();
+        run.report().checks().stream()
+                .sorted(Comparator.comparing(OutsideCheck::outcome, Comparator.<CheckOutcome>reverseOrder())
+                        .thenComparing(check -> check.subject() == Subject.CERTIFICATE))
+                .forEach(check -> {
+                    text.append(check.outcome().prefix())
+                            .append(TerminalEscaper.of(check.description()))
+                            .append('\n');
+                    if (!check.remedy().isEmpty() && remedies.add(check.remedy())) {
+                        text.append("  ")
+                                .append(TerminalEscaper.of(check.remedy()))
+                                .append('\n');
+                    }
+                });
+        if (!run.note().isEmpty()) {
+            text.append(TerminalEscaper.of(run.note())).append('\n');
+        }
+        return run.command() == null ? text.toString() : text + "  " + run.command() + "\n";
+    }
+}

@@ -1,0 +1,122 @@
+package org.trestle.node.diagnostics.outside;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.policy.IpNetwork;
+import org.trestle.turn.probe.ProbeLogin;
+
+/**
+ * Tells the outside probe what to test, and authorizes it to create TURN allocations and to submit its report.
+ *
+ * @param token authorizes the report; empty if the probe was given only a domain
+ * @param login null if the cluster cannot issue TURN credentials
+ * @param joinNames the names, with optional ports, at which guests open the join page
+ * @param inside the networks that are not outside
+ */
+public record ProbeTicket(
+        String token,
+        Instant expires,
+        @Nullable ProbeLogin login,
+        List<String> domains,
+        List<String> joinNames,
+        InsideNetworks inside,
+        List<NodeEndpoints> nodes,
+        List<RelayEndpoints> relays) {
+    public static final String PREFIX = "ticket-";
+
+    /**
+     * The public ports of a node.
+     *
+     * @param host the name or address at which outside clients are expected to reach it
+     * @param identity what the node answers at {@link JoinNameCheck#IDENTITY_PATH}
+     * @param fingerprint that of its certificate, which the probe requires before it sends the token
+     */
+    public record NodeEndpoints(
+            String host, int clientPort, List<Integer> httpsPorts, String identity, String fingerprint) {}
+
+    /**
+     * The public ports of a relay.
+     *
+     * @param host its advertised address
+     * @param tlsHost the name that it advertises to TLS clients, or its address
+     * @param range its relay ports, such as {@code 24000-29999}
+     */
+    public record RelayEndpoints(String host, int port, String tlsHost, List<Integer> tlsPorts, String range) {}
+
+    /** Returns the ticket for a probe that knows only what public DNS says about a domain. */
+    public static ProbeTicket ofDomain(String domain) {
+        return new ProbeTicket(
+                "", Instant.MAX, null, List.of(domain), List.of(), InsideNetworks.PRIVATE, List.of(), List.of());
+    }
+
+    public String encode() {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of(token, Long.toString(expires.toEpochMilli())));
+        rows.add(login == null ? List.of() : List.of(login.username(), login.password()));
+        rows.add(domains);
+        rows.add(joinNames);
+        rows.add(inside.networks().stream().map(IpNetwork::text).toList());
+        nodes.forEach(node -> rows.add(List.of(
+                "node",
+                node.host(),
+                Integer.toString(node.clientPort()),
+                join(node.httpsPorts()),
+                node.identity(),
+                node.fingerprint())));
+        relays.forEach(relay -> rows.add(List.of(
+                "relay",
+                relay.host(),
+                Integer.toString(relay.port()),
+                relay.tlsHost(),
+                join(relay.tlsPorts()),
+                relay.range())));
+        return CompactText.encode(PREFIX, rows);
+    }
+
+    public static ProbeTicket decode(String text) throws ConsoleException {
+        return CompactText.decode(PREFIX, text, "probe ticket", ProbeTicket::of);
+    }
+
+    private static ProbeTicket of(List<List<String>> rows) {
+        List<String> login = rows.get(1);
+        return new ProbeTicket(
+                rows.get(0).get(0),
+                Instant.ofEpochMilli(Long.parseLong(rows.get(0).get(1))),
+                login.isEmpty() ? null : new ProbeLogin(login.get(0), login.get(1)),
+                rows.get(2),
+                rows.get(3),
+                new InsideNetworks(rows.get(4).stream().map(IpNetwork::of).toList()),
+                tagged(rows, "node")
+                        .map(row -> new NodeEndpoints(
+                                row.get(1), Integer.parseInt(row.get(2)), ports(row.get(3)), row.get(4), row.get(5)))
+                        .toList(),
+                tagged(rows, "relay")
+                        .map(row -> new RelayEndpoints(
+                                row.get(1), Integer.parseInt(row.get(2)), row.get(3), ports(row.get(4)), row.get(5)))
+                        .toList());
+    }
+
+    private static Stream<List<String>> tagged(List<List<String>> rows, String tag) {
+        return rows.stream().skip(5).filter(row -> row.get(0).equals(tag));
+    }
+
+    private static String join(List<Integer> ports) {
+        return ports.stream().map(String::valueOf).collect(Collectors.joining(" "));
+    }
+
+    private static List<Integer> ports(String text) {
+        return text.isEmpty()
+                ? List.of()
+                : Stream.of(text.split(" ")).map(Integer::valueOf).toList();
+    }
+
+    @Override
+    public String toString() {
+        return "ProbeTicket" + domains;
+    }
+}

@@ -1,0 +1,26 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.web.body.JsonResponses;
+import org.trestle.node.web.body.JsonRoute;
+
+/** Lets the doctor and the outside probe verify that a name leads to this cluster. */
+record IdentityRoute(String identity) implements JsonRoute {
+    @Override
+    public boolean serves(String path) {
+        return path.equals(JoinNameCheck.IDENTITY_PATH);
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        return HttpRoute.now(
+                request.method().equals("GET")
+                        ? JsonResponses.of(HttpResponseStatus.OK, json -> json.writeStringField("identity", identity))
+                        : JsonResponses.wrongMethod(request.method(), "GET"));
+    }
+}

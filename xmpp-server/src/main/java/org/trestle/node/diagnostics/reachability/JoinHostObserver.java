@@ -1,0 +1,60 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.LinkedHashSet;
+import java.util.Locale;
+import java.util.Set;
+import org.trestle.net.HostNames;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.node.diagnostics.outside.JoinNameCheck;
+
+/**
+ * Notices requests for the join page whose Host header is not a published name, which usually means that a proxy has
+ * replaced it with an internal one. Other paths are ignored, because scanners send arbitrary names. Thread-safe.
+ */
+public final class JoinHostObserver {
+    private final EvidenceStore.Parts parts;
+
+    public JoinHostObserver(EvidenceStore store) {
+        this.parts = store.parts();
+    }
+
+    static Set<String> publishedNames(EvidenceStore.Parts parts) {
+        Set<String> names = new LinkedHashSet<>();
+        parts.joinNames().get().forEach(name -> names.add(JoinNameCheck.host(name)));
+        if (parts.publicName() != null) {
+            names.add(HostNames.ascii(parts.publicName()));
+        }
+        parts.domains().get().forEach(domain -> names.add(HostNames.ascii(domain)));
+        return names;
+    }
+
+    public void observe(HttpRequest request) {
+        String path = request.path();
+        InetAddress client = request.peer().client().getAddress();
+        boolean isProxied = request.peer().path() == ConnectionPeer.Path.PROXY;
+        boolean isJoinPage = path.equals("/join") || path.startsWith("/join/") || path.startsWith("/api/join");
+        if (!isJoinPage || client == null || (!isProxied && !parts.traffic().isOutside(client))) {
+            return;
+        }
+        String host = request.host().replaceFirst("\\.?(:\\d*)?$", "").toLowerCase(Locale.ROOT);
+        if (publishedNames(parts).contains(host) || isOwnName(host, isProxied)) {
+            parts.traffic().publishedHost(client);
+        } else {
+            parts.traffic().unpublishedHost(client, host);
+        }
+    }
+
+    /** A browser may use any name of the node itself, but a proxy must pass on a join name if there is one. */
+    private boolean isOwnName(String host, boolean isProxied) {
+        if (isProxied && !parts.joinNames().get().isEmpty()) {
+            return false;
+        }
+        boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
+        return isAddress
+                ? !isProxied
+                : HostNames.covers(parts.certificate().get().get(0), host);
+    }
+}

@@ -1,0 +1,116 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DurationText;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
+
+/** Decides from the evidence whether users find the nodes and can log in. */
+final class LoginReachability {
+    private static final Set<ServerFunction> LOGINS = Set.of(ServerFunction.LOGINS);
+
+    private LoginReachability() {}
+
+    /** @param isPublic whether the site has a public address or name, so that logins from inside are not enough */
+    static List<Finding> findings(List<NodeEvidence> nodes, boolean isPublic, Duration lifetime) {
+        ReportedChecks reported = ReportedChecks.of(nodes);
+        Sighting outsideLogin = latest(nodes, Sighting.Kind.OUTSIDE_LOGIN);
+        List<ReportedChecks.Reported> ports = reported.about(Subject.CLIENT_PORT);
+        boolean isAnyPortOpen = ports.stream().anyMatch(each -> each.check().outcome() == CheckOutcome.VERIFIED);
+        List<Finding> found = new ArrayList<>();
+        for (ReportedChecks.Reported each : reported.all()) {
+            boolean hasNewerLogin = outsideLogin != null
+                    && outsideLogin.age().compareTo(each.report().age()) < 0;
+            // Clients fail over, so one wrong record or closed port is an outage only if no other one works.
+            boolean isOutage = !isAnyPortOpen && !hasNewerLogin;
+            switch (each.check().subject()) {
+                case CLIENT_PORT -> found.add(finding(each, Layer.NETWORK, isOutage, true));
+                case DOMAIN -> found.add(finding(each, Layer.NAMES, !hasNewerLogin, false));
+                case DNS -> found.add(finding(each, Layer.NAMES, isOutage, false));
+                case JOIN_NAME -> found.add(finding(each, Layer.NAMES, true, false));
+                default -> {}
+            }
+        }
+        found.addAll(certificates(reported.about(Subject.CERTIFICATE)));
+        Sighting login = outsideLogin != null || isPublic ? outsideLogin : latest(nodes, Sighting.Kind.INSIDE_LOGIN);
+        if (login != null) {
+            found.add(Finding.verified(Layer.LOGIN, LOGINS, "a user logged in " + login.origin()));
+        } else if (!isAnyPortOpen) {
+            found.add(Finding.notVerified(
+                    Layer.NETWORK,
+                    LOGINS,
+                    "no user has logged in " + (isPublic ? "from outside " : "") + "in the last "
+                            + DurationText.format(lifetime),
+                    isPublic
+                            ? "run \"probe ticket\", and then the command that it prints on a machine outside the firewall"
+                            : "log in with an XMPP client"));
+        }
+        for (NodeEvidence node : nodes) {
+            node.traffic().stream()
+                    .filter(sighting -> sighting.kind() == Sighting.Kind.CONNECTION)
+                    .forEach(sighting -> found.add(Finding.verified(
+                            Layer.NETWORK,
+                            Set.of(),
+                            "TCP port " + sighting.port() + " of " + node.name() + " accepted a connection "
+                                    + sighting.origin())));
+        }
+        return found;
+    }
+
+    /** One certificate is served on many ports, so only the first port of each kind of problem is described. */
+    private static List<Finding> certificates(List<ReportedChecks.Reported> checks) {
+        Map<String, List<ReportedChecks.Reported>> byProblem = new LinkedHashMap<>();
+        checks.forEach(each -> byProblem
+                .computeIfAbsent(
+                        each.check().description().replaceFirst(".*? port \\d+ ", ""), first -> new ArrayList<>())
+                .add(each));
+        return byProblem.values().stream()
+                .map(same -> {
+                    Finding first = finding(same.get(0), Layer.TRUST, false, false);
+                    String others = same.size() == 1 ? "" : "; the same holds for " + (same.size() - 1) + " more";
+                    return new Finding(
+                            first.outcome(),
+                            first.layer(),
+                            Set.of(),
+                            first.description() + others,
+                            first.remedy(),
+                            Set.of());
+                })
+                .toList();
+    }
+
+    private static Finding finding(ReportedChecks.Reported each, Layer layer, boolean isOutage, boolean provesLogins) {
+        return switch (each.check().outcome()) {
+            case VERIFIED -> Finding.verified(layer, provesLogins ? LOGINS : Set.of(), each.description());
+            case NOT_VERIFIED ->
+                Finding.notVerified(
+                        layer,
+                        each.check().subject() == Subject.DOMAIN ? LOGINS : Set.of(),
+                        each.description(),
+                        each.check().remedy());
+            case FAILED ->
+                new Finding(
+                        layer,
+                        isOutage ? LOGINS : Set.of(),
+                        each.description(),
+                        each.check().remedy());
+        };
+    }
+
+    private static @Nullable Sighting latest(List<NodeEvidence> nodes, Sighting.Kind kind) {
+        return nodes.stream()
+                .flatMap(node -> node.latest(kind, 0).stream())
+                .min(Comparator.comparing(Sighting::age))
+                .orElse(null);
+    }
+}

@@ -1,0 +1,180 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DurationText;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.outside.OutsideCheck;
+import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.node.turn.ClusterRelays.KnownRelay;
+import org.trestle.node.turn.RelayAnnouncement;
+
+/** Decides from the evidence whether outside clients and peers reach the relays. */
+final class MediaReachability {
+    static final String HOW_TO_VERIFY =
+            "run \"probe ticket\", and then the command that it prints on a machine outside "
+                    + "the firewall; or open /relay-check in a browser there";
+
+    private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
+
+    /** Allows for the time that a report takes to reach a node. */
+    private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
+
+    private final List<NodeEvidence> nodes;
+    private final ReportedChecks reported;
+    private final List<Finding> found = new ArrayList<>();
+    private final Map<String, List<String>> untested = new LinkedHashMap<>();
+
+    private MediaReachability(List<NodeEvidence> nodes) {
+        this.nodes = nodes;
+        this.reported = ReportedChecks.of(nodes);
+    }
+
+    /**
+     * @param relays the relays that accept allocations
+     * @param hasOtherRelays whether clients are also offered TURN servers that are not nodes of this cluster
+     */
+    static List<Finding> findings(
+            List<NodeEvidence> nodes, List<KnownRelay> relays, boolean hasOtherRelays, ReachabilityConfig config) {
+        MediaReachability media = new MediaReachability(nodes);
+        List<KnownRelay> hidden = relays.stream()
+                .filter(known -> config.inside().contains(known.relay().host()))
+                .toList();
+        if (!hidden.isEmpty()) {
+            media.privateAddresses(hidden, hasOtherRelays);
+        }
+        relays.stream().filter(known -> !hidden.contains(known)).forEach(media::relay);
+        media.untested.forEach((ports, names) -> media.found.add(Finding.notVerified(
+                Layer.NETWORK,
+                MEDIA,
+                "nothing from outside has reached " + ports + " of " + String.join(", ", names) + " in the last "
+                        + DurationText.format(config.lifetime()),
+                HOW_TO_VERIFY)));
+        return media.found;
+    }
+
+    /** A private address is correct for a site without outside users, so it fails only if such users exist. */
+    private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays) {
+        String description = hidden.stream()
+                .map(known -> known.name() + " (" + known.relay().host() + ")")
+                .collect(Collectors.joining(
+                        ", ", "outside clients cannot reach the private address that the relay advertises on ", ""));
+        String remedy = "behind a NAT, run \"turn public-ip <address>\" on each of these nodes; if users are in other "
+                + "private networks, list only the servers' networks in trestle.doctor.inside-networks";
+        Optional<String> outsideUser = Stream.concat(
+                        nodes.stream()
+                                .flatMap(node -> node.traffic().stream())
+                                .filter(sighting -> sighting.kind() == Sighting.Kind.OUTSIDE_LOGIN
+                                        || sighting.kind() == Sighting.Kind.TURN_UDP
+                                        || sighting.kind() == Sighting.Kind.TURN_TCP)
+                                .map(sighting -> "a client connected " + sighting.origin()),
+                        reported.all().stream().map(each -> each.report().origin()))
+                .findFirst();
+        found.add(
+                outsideUser.isPresent() && !hasOtherRelays
+                        ? new Finding(Layer.NETWORK, MEDIA, description + " (" + outsideUser.get() + ")", remedy)
+                        : Finding.notVerified(Layer.NETWORK, MEDIA, description, remedy));
+    }
+
+    private void relay(KnownRelay known) {
+        RelayAnnouncement relay = known.relay();
+        List<String> missing = new ArrayList<>();
+        if (!port(known, Subject.TURN_UDP, Sighting.Kind.TURN_UDP, relay.port(), "UDP port " + relay.port())) {
+            missing.add("UDP port " + relay.port());
+        }
+        String range = "the relay ports " + relay.relayPorts().first() + "-"
+                + relay.relayPorts().last();
+        if (!port(known, Subject.RELAY_RANGE, Sighting.Kind.RELAY_RANGE, 0, range)) {
+            missing.add(range);
+        }
+        if (!missing.isEmpty()) {
+            untested.computeIfAbsent(String.join(" or ", missing), first -> new ArrayList<>())
+                    .add(known.name());
+        }
+        // TCP and TLS are only fallbacks, so missing evidence for them leaves nothing in doubt.
+        IntStream.of(relay.port(), relay.tlsPort(), relay.sharedPort())
+                .filter(port -> port != 0)
+                .forEach(port -> port(known, Subject.TURN_TCP, Sighting.Kind.TURN_TCP, port, "TCP port " + port));
+    }
+
+    /** Adds the finding for one port, and returns false if there is no evidence about it. */
+    private boolean port(KnownRelay known, Subject subject, Sighting.Kind kind, int port, String name) {
+        String host = known.relay().host();
+        Set<ServerFunction> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
+        List<NodeEvidence> owners = nodes.stream()
+                .filter(node -> node.endpoints()
+                        .identity()
+                        .equals(EvidenceStore.identity(known.relay().node())))
+                .toList();
+        Sighting traffic = owners.stream()
+                .flatMap(node -> node.latest(kind, port).stream())
+                .filter(sighting -> isCurrentAddress(sighting.detail(), host))
+                .findFirst()
+                .orElse(null);
+        ReportedChecks.Reported tested = reported.newest(subject, host, port).orElse(null);
+        if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
+            boolean hasNewerTraffic =
+                    traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
+            // A stateful firewall passes replies at a relay port that is closed to everything else.
+            if (!hasNewerTraffic || subject == Subject.RELAY_RANGE) {
+                found.add(failure(tested, owners, hasNewerTraffic ? Set.of() : functions));
+                if (!hasNewerTraffic) {
+                    return true;
+                }
+            }
+        }
+        if (tested != null && tested.check().outcome() == CheckOutcome.VERIFIED) {
+            found.add(Finding.verified(Layer.NETWORK, functions, tested.description()));
+        } else if (traffic != null) {
+            found.add(Finding.verified(
+                    Layer.NETWORK, functions, name + " of " + known.name() + " received traffic " + traffic.origin()));
+        } else if (tested != null) {
+            found.add(Finding.notVerified(
+                    Layer.NETWORK,
+                    functions,
+                    tested.description(),
+                    tested.check().remedy()));
+        }
+        return tested != null || traffic != null;
+    }
+
+    /** Traffic to an earlier public address proves nothing. A relay advertises one address for each IP version. */
+    private static boolean isCurrentAddress(String then, String now) {
+        return then.equals(now) || then.contains(":") != now.contains(":");
+    }
+
+    /** Distinguishes a request that never arrived from a response that was lost. */
+    private static Finding failure(
+            ReportedChecks.Reported tested, List<NodeEvidence> owners, Set<ServerFunction> functions) {
+        OutsideCheck check = tested.check();
+        ReceivedReport report = tested.report();
+        if (check.subject() != Subject.TURN_UDP
+                || owners.isEmpty()
+                || report.report().from().isEmpty()) {
+            return new Finding(Layer.NETWORK, functions, tested.description(), check.remedy());
+        }
+        Duration sinceStart = report.age().plus(report.report().duration()).plus(REPORT_DELAY);
+        boolean hasArrived = owners.get(0).traffic().stream()
+                .anyMatch(sighting -> sighting.kind() == Sighting.Kind.UNFINISHED_REQUEST
+                        && sighting.source().equals(report.report().from())
+                        && sighting.age().compareTo(sinceStart) < 0);
+        return new Finding(
+                Layer.NETWORK,
+                functions,
+                check.description()
+                        + (hasArrived ? ": the requests arrived, but the replies were lost" : ": no request arrived")
+                        + " (" + report.origin() + ")",
+                hasArrived ? "allow outgoing UDP from port " + check.port() + " in the firewall" : check.remedy());
+    }
+}

@@ -1,0 +1,75 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.trestle.node.diagnostics.outside.OutsideReport;
+import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.shell.ConsoleException;
+
+/**
+ * What one node knows about its reachability.
+ *
+ * @param relayHost the advertised address of its relay; empty if it runs none
+ */
+record NodeEvidence(
+        String name,
+        ProbeTicket.NodeEndpoints endpoints,
+        String relayHost,
+        List<Sighting> traffic,
+        List<ReceivedReport> reports) {
+    private static final String REPORT = "report";
+
+    /** Returns the latest traffic of this kind at this port. */
+    Optional<Sighting> latest(Sighting.Kind kind, int port) {
+        return traffic.stream()
+                .filter(sighting -> sighting.kind() == kind && sighting.port() == port)
+                .min(Comparator.comparing(Sighting::age));
+    }
+
+    List<List<String>> rows() {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of(
+                endpoints.host(),
+                Integer.toString(endpoints.clientPort()),
+                endpoints.identity(),
+                endpoints.fingerprint(),
+                relayHost));
+        rows.add(endpoints.httpsPorts().stream().map(String::valueOf).toList());
+        traffic.forEach(sighting -> rows.add(sighting.row()));
+        reports.forEach(received -> rows.add(List.of(
+                REPORT,
+                received.reporter().name(),
+                received.report().encode(),
+                Long.toString(received.age().toMillis()))));
+        return rows;
+    }
+
+    static NodeEvidence of(String name, List<List<String>> rows) throws ConsoleException {
+        List<String> first = rows.get(0);
+        List<Sighting> traffic = new ArrayList<>();
+        List<ReceivedReport> reports = new ArrayList<>();
+        for (List<String> row : rows.subList(2, rows.size())) {
+            Sighting.of(row).ifPresent(traffic::add);
+            for (ReceivedReport.Reporter reporter : ReceivedReport.Reporter.values()) {
+                if (row.get(0).equals(REPORT) && row.get(1).equals(reporter.name())) {
+                    reports.add(new ReceivedReport(
+                            reporter, OutsideReport.decode(row.get(2)), Duration.ofMillis(Long.parseLong(row.get(3)))));
+                }
+            }
+        }
+        return new NodeEvidence(
+                name,
+                new ProbeTicket.NodeEndpoints(
+                        first.get(0),
+                        Integer.parseInt(first.get(1)),
+                        rows.get(1).stream().map(Integer::valueOf).toList(),
+                        first.get(2),
+                        first.get(3)),
+                first.get(4),
+                traffic,
+                reports);
+    }
+}

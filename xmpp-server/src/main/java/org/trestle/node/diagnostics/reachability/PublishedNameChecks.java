@@ -1,0 +1,151 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.outside.CertificateTrust;
+import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.diagnostics.outside.OutsideCheck;
+import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.shell.ConsoleException;
+
+/** Checks, from this node, the names at which guests open the join page and the certificate that they are shown. */
+public final class PublishedNameChecks implements Capability {
+    /** Three steps of a connection must fit into the doctor's timeout. */
+    private static final Duration STEP_TIMEOUT = Duration.ofMillis(1200);
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(4);
+    private static final int MAX_ADDRESSES = 4;
+
+    private final EvidenceStore.Parts parts;
+    private final DnsResolver resolver;
+    private final Executor threads;
+    private final CertificateTrust trust = new CertificateTrust(List.of());
+
+    /** @param threads runs blocking work */
+    public PublishedNameChecks(EvidenceStore.Parts parts, DnsResolver resolver, Executor threads) {
+        this.parts = parts;
+        this.resolver = resolver;
+        this.threads = threads;
+    }
+
+    @Override
+    public String name() {
+        return "join names";
+    }
+
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of(ServerFunction.LOGINS);
+    }
+
+    @Override
+    public List<Finding> findings() throws ConsoleException {
+        List<CompletableFuture<List<Finding>>> running = parts.joinNames().get().stream()
+                .map(name -> CompletableFuture.supplyAsync(() -> joinName(name), threads))
+                .toList();
+        List<Finding> found = new ArrayList<>();
+        X509Certificate own = parts.certificate().get().get(0);
+        if (CertificateTrust.isSelfSigned(own)) {
+            found.add(new Finding(
+                    Layer.TRUST,
+                    Set.of(),
+                    "the certificate of this node is self-signed: browsers show a warning, and clients that verify it "
+                            + "refuse to connect",
+                    CertificateTrust.REMEDY));
+        }
+        for (CompletableFuture<List<Finding>> check : running) {
+            found.addAll(Await.done(check, TIMEOUT));
+        }
+        return found;
+    }
+
+    private List<Finding> joinName(String joinName) {
+        String host = JoinNameCheck.host(joinName);
+        List<InetAddress> addresses;
+        try {
+            addresses = Stream.of(resolver.addresses(host)).limit(MAX_ADDRESSES).toList();
+        } catch (UnknownHostException unknown) {
+            // With split DNS, the name may exist only in the public zone.
+            OutsideCheck check = JoinNameCheck.unresolved(joinName);
+            return List.of(new Finding(
+                    Layer.NAMES,
+                    Set.of(),
+                    check.description() + ", according to this node's resolvers",
+                    check.remedy()));
+        }
+        JoinNameCheck check = new JoinNameCheck(
+                parts.cluster().status().peers().stream()
+                        .map(peer -> EvidenceStore.identity(peer.id()))
+                        .collect(Collectors.toSet()),
+                trust,
+                STEP_TIMEOUT);
+        List<Finding> found = new ArrayList<>();
+        for (InetAddress address : addresses) {
+            if (isPublicAddressOfNode(address)) {
+                // Many routers do not let a node connect to its own public address, so only the names are compared.
+                found.add(Finding.verified(
+                        Layer.NAMES,
+                        Set.of(),
+                        "the join name " + host + " resolves to " + NetUtil.toAddressString(address)
+                                + ", the public address of a node"));
+                if (isServedDirectly(joinName)) {
+                    found.add(
+                            finding(trust.check(parts.certificate().get(), host, host, JoinNameCheck.port(joinName))));
+                }
+            } else {
+                check.at(joinName, address).forEach(result -> found.add(finding(result)));
+            }
+        }
+        return found;
+    }
+
+    /** Returns whether the node itself, and not a proxy on its host, listens at the name's port. */
+    private boolean isServedDirectly(String joinName) {
+        NodeConfig.Listen listen = parts.node().listen();
+        int port = JoinNameCheck.port(joinName);
+        return port == listen.shared() || port == listen.web();
+    }
+
+    private boolean isPublicAddressOfNode(InetAddress address) {
+        String text = NetUtil.toAddressString(address);
+        return !parts.config().inside().contains(address)
+                && parts.relays().get().stream()
+                        .anyMatch(known -> known.relay().host().equals(text));
+    }
+
+    private static Finding finding(OutsideCheck check) {
+        boolean isName = check.subject() == Subject.JOIN_NAME;
+        Layer layer = isName ? Layer.NAMES : Layer.TRUST;
+        return switch (check.outcome()) {
+            case VERIFIED -> Finding.verified(layer, Set.of(), check.description());
+            case FAILED ->
+                new Finding(
+                        layer, isName ? Set.of(ServerFunction.LOGINS) : Set.of(), check.description(), check.remedy());
+            case NOT_VERIFIED ->
+                isName
+                        ? new Finding(
+                                layer,
+                                Set.of(),
+                                check.description() + "; that is not a known address of this cluster",
+                                check.remedy())
+                        : Finding.notVerified(layer, Set.of(), check.description(), check.remedy());
+        };
+    }
+}

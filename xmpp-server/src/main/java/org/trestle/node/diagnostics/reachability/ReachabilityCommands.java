@@ -1,0 +1,203 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.outside.InsideNetworks;
+import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
+import org.trestle.node.diagnostics.outside.OutsideReport;
+import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.ClusterRelays.KnownRelay;
+import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.turn.journal.TerminalEscaper;
+import org.trestle.turn.probe.ProbeLogin;
+import org.trestle.xmpp.feature.ExternalServices;
+
+/** The commands that collect evidence from outside, and the doctor's findings about that evidence. */
+public final class ReachabilityCommands implements Capability {
+    private static final int TOKEN_BYTES = 18;
+
+    /** A misconfigured proxy repeats its mistake with every request, so an old one has been corrected. */
+    private static final Duration HOST_WARNING_LIFETIME = Duration.ofMinutes(10);
+
+    private static final Fields<ProbeTicket> TICKET = Fields.<ProbeTicket>of()
+            .with("command", Schema.TEXT, ReachabilityCommands::commandLine)
+            .with("expires", Schema.TEXT, ProbeTicket::expires)
+            .withText(ticket -> "Run this on a machine outside the firewall before " + ticket.expires()
+                    + ". It needs Trestle's programs, but no node.\n" + commandLine(ticket) + "\n");
+
+    private static final Fields<List<Finding>> EVIDENCE = Fields.<List<Finding>>of()
+            .with("checks", Schema.list(Finding.FIELDS), findings -> findings)
+            .withText(findings -> findings.stream().map(Finding::text).collect(Collectors.joining()));
+
+    private final EvidenceStore store;
+    private final EvidenceStore.Parts parts;
+    private final Dependencies dependencies;
+
+    /**
+     * @param logins issues TURN credentials with a lifetime; returns null if they are switched off
+     * @param hasExternalRelays whether clients are also offered external TURN servers
+     * @param hasEdgeRelays whether outside clients use the relays of edges, whose own checks report on media, instead of
+     *     those of the nodes
+     */
+    public record Dependencies(
+            Function<Duration, ExternalServices.@Nullable Login> logins,
+            BooleanSupplier hasExternalRelays,
+            BooleanSupplier hasEdgeRelays,
+            SecureRandom random) {}
+
+    public ReachabilityCommands(EvidenceStore store, Dependencies dependencies) {
+        this.store = store;
+        this.parts = store.parts();
+        this.dependencies = dependencies;
+    }
+
+    @Override
+    public String name() {
+        return "reachability";
+    }
+
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of(ServerFunction.LOGINS, ServerFunction.MEDIA);
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<ReachabilityCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "probe evidence",
+                        "",
+                        "shows the recent traffic and test results from outside, for each port and name",
+                        EVIDENCE,
+                        (commands, request) -> commands.findings()),
+                CommandDefinition.change(
+                        "probe ticket",
+                        "",
+                        "prints the command that tests this cluster from a machine outside the firewall",
+                        TICKET,
+                        (commands, request) -> commands.ticket()),
+                OutsideProbeCommand.definition(),
+                CommandDefinition.change(
+                        "probe report",
+                        "<report>…",
+                        "accepts the results of an outside probe that could not submit them itself",
+                        ReachabilityCommands::report));
+    }
+
+    @Override
+    public List<Finding> findings() throws ConsoleException {
+        EvidenceStore.ClusterEvidence evidence = store.collect();
+        List<KnownRelay> relays = outsideRelays();
+        InsideNetworks inside = parts.config().inside();
+        boolean isPublic = !parts.joinNames().get().isEmpty()
+                || parts.publicName() != null
+                || relays.stream()
+                        .anyMatch(known -> !inside.contains(known.relay().host()));
+        List<Finding> found = new ArrayList<>(LoginReachability.findings(
+                evidence.nodes(), isPublic, parts.config().lifetime()));
+        found.addAll(MediaReachability.findings(
+                evidence.nodes(), relays, dependencies.hasExternalRelays().getAsBoolean(), parts.config()));
+        evidence.nodes()
+                .forEach(node -> node.latest(Sighting.Kind.JOIN_HOST, 0)
+                        .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
+                        .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
+        if (!evidence.silent().isEmpty()) {
+            found.add(Finding.silentNodes(evidence.silent()));
+        }
+        return found;
+    }
+
+    private Finding unpublishedHost(NodeEvidence node, Sighting sighting) {
+        return new Finding(
+                Layer.NAMES,
+                Set.of(),
+                "the Host header " + TerminalEscaper.quoted(sighting.detail(), 100) + " of a request for the join page "
+                        + "matches none of the published names " + JoinHostObserver.publishedNames(parts) + " (at "
+                        + node.name() + ", " + sighting.origin() + ")",
+                "make the proxy pass on the name that the browser used instead of an internal one, or publish the name: "
+                        + "\"space policy set --url https://<name>\"");
+    }
+
+    private List<KnownRelay> outsideRelays() {
+        boolean hasEdges = dependencies.hasEdgeRelays().getAsBoolean();
+        return parts.relays().get().stream()
+                .filter(known -> known.alive() && known.relay().accepting())
+                .filter(known -> !hasEdges
+                        || !parts.config().inside().contains(known.relay().host()))
+                .sorted(Comparator.comparing(KnownRelay::name))
+                .toList();
+    }
+
+    private ProbeTicket ticket() throws ConsoleException {
+        List<String> domains = parts.domains().get();
+        if (domains.isEmpty()) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT, "there is no domain yet; run \"xmpp domain <domain-name>\"");
+        }
+        byte[] secret = new byte[TOKEN_BYTES];
+        dependencies.random().nextBytes(secret);
+        String token = Base64.getUrlEncoder().encodeToString(secret);
+        store.announceToken(token);
+        ExternalServices.Login login = dependencies.logins().apply(EvidenceStore.TICKET_LIFETIME);
+        return new ProbeTicket(
+                token,
+                parts.clock().get().plus(EvidenceStore.TICKET_LIFETIME).truncatedTo(ChronoUnit.SECONDS),
+                login == null ? null : new ProbeLogin(login.username(), login.password()),
+                // The other domains may be internal ones, such as those of Jitsi Meet, which have no public records.
+                domains.subList(0, 1),
+                parts.joinNames().get(),
+                parts.config().inside(),
+                store.collect().nodes().stream().map(NodeEvidence::endpoints).toList(),
+                outsideRelays().stream().map(known -> endpoints(known.relay())).toList());
+    }
+
+    private static ProbeTicket.RelayEndpoints endpoints(RelayAnnouncement relay) {
+        return new ProbeTicket.RelayEndpoints(
+                relay.host(),
+                relay.port(),
+                relay.hostForTls(),
+                Stream.of(relay.tlsPort(), relay.sharedPort())
+                        .filter(port -> port != 0)
+                        .toList(),
+                relay.relayPorts().first() + "-" + relay.relayPorts().last());
+    }
+
+    private static String commandLine(ProbeTicket ticket) {
+        return "trestle probe outside " + ticket.encode();
+    }
+
+    private Confirmation report(Request request) throws ConsoleException {
+        OutsideReport report = OutsideReport.decode(String.join("", request.arguments()));
+        Duration age = Duration.between(report.finished(), parts.clock().get());
+        store.accept(ReceivedReport.Reporter.PROBE, report, age.isNegative() ? Duration.ZERO : age);
+        return Confirmation.of(
+                "stored the results of " + report.checks().size() + " checks; \"xmpp doctor\" uses them");
+    }
+}

@@ -1,0 +1,31 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.time.Duration;
+import org.trestle.node.console.DurationText;
+import org.trestle.node.diagnostics.outside.OutsideReport;
+
+/**
+ * A report that a node has accepted.
+ *
+ * @param age the time since the run ended
+ */
+record ReceivedReport(Reporter reporter, OutsideReport report, Duration age) {
+
+    /** The sources of reports. A report replaces the previous one of the same source. */
+    enum Reporter {
+        PROBE("the outside probe"),
+        BROWSER("the relay check");
+
+        private final String description;
+
+        Reporter(String description) {
+            this.description = description;
+        }
+    }
+
+    /** Returns who made the report, where and when. */
+    String origin() {
+        return reporter.description + (report.from().isEmpty() ? "" : " at " + report.from()) + ", "
+                + DurationText.format(age) + " ago";
+    }
+}

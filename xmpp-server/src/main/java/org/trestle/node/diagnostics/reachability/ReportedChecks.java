@@ -1,0 +1,49 @@
+package org.trestle.node.diagnostics.reachability;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.diagnostics.outside.OutsideCheck;
+import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
+
+/** The checks of the newest probe report and the newest browser report that any node holds. */
+record ReportedChecks(List<Reported> all) {
+
+    /** A check and the report that contains it. */
+    record Reported(OutsideCheck check, ReceivedReport report) {
+        String description() {
+            return check.description() + " (" + report.origin() + ")";
+        }
+    }
+
+    static ReportedChecks of(List<NodeEvidence> nodes) {
+        List<ReceivedReport> newestFirst = nodes.stream()
+                .flatMap(node -> node.reports().stream())
+                .sorted(Comparator.comparing(ReceivedReport::age))
+                .toList();
+        Set<ReceivedReport.Reporter> seen = EnumSet.noneOf(ReceivedReport.Reporter.class);
+        List<Reported> all = new ArrayList<>();
+        for (ReceivedReport received : newestFirst) {
+            if (seen.add(received.reporter())) {
+                received.report().checks().forEach(check -> all.add(new Reported(check, received)));
+            }
+        }
+        return new ReportedChecks(all);
+    }
+
+    List<Reported> about(Subject subject) {
+        return all.stream().filter(each -> each.check().subject() == subject).toList();
+    }
+
+    /** Returns the newest conclusive check of a port, or else the newest inconclusive one. */
+    Optional<Reported> newest(Subject subject, String host, int port) {
+        return about(subject).stream()
+                .filter(each -> each.check().host().equals(host) && each.check().port() == port)
+                .min(Comparator.comparing((Reported each) -> each.check().outcome() == CheckOutcome.NOT_VERIFIED)
+                        .thenComparing(each -> each.report().age()));
+    }
+}

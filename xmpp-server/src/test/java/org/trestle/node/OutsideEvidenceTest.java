@@ -1,0 +1,125 @@
+package org.trestle.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.RecordingTerminal;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.outside.OutsideCheck;
+import org.trestle.node.diagnostics.outside.OutsideReport;
+import org.trestle.node.diagnostics.outside.RelayPathChecks;
+import org.trestle.node.diagnostics.reachability.FakeReachability;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.shell.Invocation;
+
+/** The rules by which traffic and reports count as evidence. {@code OutsideDiagnosisIT} plays them on a real network. */
+final class OutsideEvidenceTest {
+    private static final String OUTSIDE = "198.51.100.7";
+
+    @TempDir
+    Path data;
+
+    private FakeNode node;
+    private FakeReachability outside;
+
+    @BeforeEach
+    void start() throws IOException {
+        node = new FakeNode(data);
+        outside = node.outside;
+    }
+
+    private CheckOutcome outcome(ServerFunction function) throws ConsoleException {
+        return CheckOutcome.worst(outside.capability().findings().stream()
+                .filter(finding -> finding.functions().contains(function))
+                .map(Finding::outcome));
+    }
+
+    private String report(String from, Duration age, OutsideCheck check) throws IOException {
+        String code = new OutsideReport(from, FakeReachability.NOW.minus(age), Duration.ZERO, List.of(check)).encode();
+        RecordingTerminal terminal = new RecordingTerminal();
+        node.commands().run(new Invocation("probe", List.of("report", code)), terminal);
+        return terminal.shown();
+    }
+
+    private OutsideCheck udpBlocked() {
+        return RelayPathChecks.listener(outside.relayHost, 3478, true, false);
+    }
+
+    @Test
+    void trafficFromInsideOrFromTheClusterItselfProvesNothing() throws Exception {
+        for (String source : List.of("10.61.7.9", "127.0.0.1", "fe80::1", "fd00::9", outside.relayHost)) {
+            outside.call(source);
+        }
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.LOGINS));
+    }
+
+    @Test
+    void theListeningPortAloneDoesNotProveMedia() throws Exception {
+        outside.allocate(OUTSIDE);
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+    }
+
+    @Test
+    void evidenceExpires() throws Exception {
+        outside.call(OUTSIDE);
+        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.MEDIA));
+        outside.advance(Duration.ofMinutes(61));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.LOGINS));
+    }
+
+    @Test
+    void aNewPublicAddressNeedsNewEvidence() throws Exception {
+        outside.call(OUTSIDE);
+        outside.relayHost = "203.0.113.2";
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+    }
+
+    @Test
+    void aPrivateRelayAddressFailsOnceOutsideUsersExist() throws Exception {
+        outside.relayHost = "10.61.7.1";
+        outside.login("10.61.7.9");
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.LOGINS));
+        outside.login(OUTSIDE);
+        assertEquals(CheckOutcome.FAILED, outcome(ServerFunction.MEDIA));
+    }
+
+    @Test
+    void theNewerOfTrafficAndAFailedProbeDecides() throws Exception {
+        outside.call(OUTSIDE);
+        outside.advance(Duration.ofMinutes(1));
+        report(OUTSIDE, Duration.ZERO, udpBlocked());
+        assertEquals(CheckOutcome.FAILED, outcome(ServerFunction.MEDIA));
+        outside.advance(Duration.ofMinutes(1));
+        outside.call(OUTSIDE);
+        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.MEDIA));
+    }
+
+    @Test
+    void reportsFromInsideAndOldReportsAreRefused() throws Exception {
+        assertTrue(report("192.168.1.5", Duration.ZERO, udpBlocked()).contains("is inside the site"));
+        assertTrue(report(OUTSIDE, Duration.ofHours(2), udpBlocked()).contains("run the probe again"));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+    }
+
+    @Test
+    void manySendersDoNotMakeTheEvidenceGrow() throws Exception {
+        outside.call(OUTSIDE);
+        int findings = outside.capability().findings().size();
+        for (int i = 0; i < 5000; i++) {
+            outside.call("198.51." + i / 250 + "." + i % 250);
+        }
+        assertEquals(findings, outside.capability().findings().size());
+    }
+}

@@ -1,0 +1,51 @@
+package org.trestle.node.diagnostics.doctor;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.ServerFunction;
+
+/** A check that does not finish leaves its functions unverified, whatever the other checks say. */
+final class IncompleteCheckTest {
+    private interface Check {
+        List<Finding> run() throws InterruptedException;
+    }
+
+    private record Part(String name, Set<ServerFunction> diagnosedFunctions, Check check) implements Capability {
+        @Override
+        public List<Finding> findings() {
+            try {
+                return check.run();
+            } catch (InterruptedException cancelled) {
+                return List.of();
+            }
+        }
+    }
+
+    @Test
+    void aTimeoutIsNotVerified() throws Exception {
+        Set<ServerFunction> all = EnumSet.allOf(ServerFunction.class);
+        Part proof = new Part("proof", all, () -> List.of(Finding.verified(Layer.NETWORK, all, "seen")));
+        Part stuck = new Part("turn", Set.of(ServerFunction.MEDIA), () -> {
+            new CountDownLatch(1).await();
+            return List.of();
+        });
+        try (Doctor doctor = new Doctor(List.of(proof, stuck), Duration.ofSeconds(1))) {
+            assertEquals("""
+                    NOT VERIFIED: turn: the check timed out
+                      run "xmpp doctor" again
+                    yes  users can log in: seen
+                    yes  call bridges can connect
+                    ?    media from outside is relayed: not verified
+                    """, DoctorReport.FIELDS.text(doctor.diagnose(false)));
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Capability;
+import org.trestle.node.diagnostics.outside.InsideNetworks;
+import org.trestle.node.pki.Certificates;
+import org.trestle.node.pki.PkiException;
+import org.trestle.node.turn.ClusterRelays.KnownRelay;
+import org.trestle.node.turn.RelayAnnouncement;
+import org.trestle.node.turn.TurnConfig;
+import org.trestle.turn.relay.AllocationView;
+import org.trestle.turn.relay.FiveTuple;
+import org.trestle.turn.relay.Transport;
+import org.trestle.turn.stun.TransportAddress;
+import org.trestle.xmpp.stream.LoginListener;
+
+/** The reachability checks of one node, with a clock and relays that the test controls. */
+public final class FakeReachability {
+    public static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
+
+    private static final ReachabilityConfig CONFIG =
+            new ReachabilityConfig(InsideNetworks.PRIVATE, Duration.ofHours(1));
+
+    private final AtomicLong nanos = new AtomicLong();
+    private final OutsideTraffic traffic = new OutsideTraffic(CONFIG, nanos::get);
+    private final EvidenceStore store;
+    private final NodeId self;
+
+    /** The address that this node's relay advertises. */
+    public String relayHost = "203.0.113.1";
+
+    public FakeReachability(Cluster cluster, NodeConfig node, Supplier<List<String>> domains) {
+        self = cluster.self();
+        traffic.exclude(() -> Set.of(address(relayHost)));
+        store = new EvidenceStore(new EvidenceStore.Parts(
+                cluster,
+                node,
+                null,
+                CONFIG,
+                traffic,
+                FakeReachability::certificate,
+                this::relays,
+                domains,
+                List::of,
+                nanos::get,
+                () -> NOW));
+    }
+
+    List<KnownRelay> relays() {
+        return List.of(new KnownRelay(
+                new RelayAnnouncement(
+                        self, relayHost, 3478, 0, 0, true, new TurnConfig.PortRange(24000, 29999), "", "", 0),
+                "xmpp1",
+                true));
+    }
+
+    private static List<X509Certificate> certificate() {
+        try (InputStream in =
+                Objects.requireNonNull(FakeReachability.class.getResourceAsStream("/keys/inspected.crt"))) {
+            return Certificates.read("inspected.crt", in.readAllBytes());
+        } catch (IOException | PkiException unreadable) {
+            throw new IllegalStateException(unreadable);
+        }
+    }
+
+    public Capability capability() {
+        return new ReachabilityCommands(
+                store,
+                new ReachabilityCommands.Dependencies(lifetime -> null, () -> false, () -> false, new SecureRandom()));
+    }
+
+    /** Records a login, an allocation over UDP and a relayed packet, all from this address. */
+    public void call(String source) {
+        login(source);
+        allocate(source);
+        traffic.receivedFromPeer(address(source));
+    }
+
+    public void login(String source) {
+        traffic.observing(LoginListener.NONE).admitted(new InetSocketAddress(address(source), 4000), "a@b/c", true);
+    }
+
+    public void advance(Duration time) {
+        nanos.addAndGet(time.toNanos());
+    }
+
+    public void allocate(String source) {
+        traffic.opened(new AllocationView(
+                1,
+                udpFrom(source),
+                "user",
+                "user",
+                "epoch 1",
+                List.of(TransportAddress.of(address(relayHost), 24001)),
+                false,
+                0,
+                600,
+                0,
+                0,
+                new AllocationView.Counts(0, 0, 0, 0, 0)));
+    }
+
+    static FiveTuple udpFrom(String source) {
+        return new FiveTuple(
+                TransportAddress.of(address(source), 4000),
+                TransportAddress.of(address("10.61.7.1"), 3478),
+                Transport.UDP);
+    }
+
+    static InetAddress address(String text) {
+        return Objects.requireNonNull(NetUtil.createInetAddressFromIpAddressString(text));
+    }
+}
