@@ -32,6 +32,9 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private final ComponentSequence sequence;
     private int pings;
 
+    /** Whether the connection has been sent a stanza of another peer, and has not reported yet that it is closing. */
+    private boolean inUse;
+
     private boolean disconnected;
     private boolean finished;
     private boolean removedFromDirectory;
@@ -130,6 +133,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
             return false;
         }
         unwritten.add(stanza, source);
+        inUse |= source != null;
         return true;
     }
 
@@ -159,6 +163,10 @@ final class ComponentConnection extends Endpoint implements WriteListener {
 
     /** Reroutes the unwritten stanzas once nothing more can be written to the socket. */
     private void finish() {
+        if (inUse && !finished && !isOpen()) {
+            inUse = false;
+            components.delivery().componentConnectionClosing(domain.domain(), id(), loop());
+        }
         if (!finished && !isOpen() && (disconnected || unwritten.isEmpty())) {
             finished = true;
             unwritten.drain((stanza, source) -> components.delivery().rerouteUnwritten(stanza, source, id()));

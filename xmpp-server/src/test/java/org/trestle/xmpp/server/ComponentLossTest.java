@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -100,7 +101,8 @@ final class ComponentLossTest {
         alice.expectNothing();
     }
 
-    @Test
+    /** The order depends on how the event loops interleave, so the test is repeated. */
+    @RepeatedTest(20)
     void unwrittenStanzasGoToTheNextConnection() throws Exception {
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");

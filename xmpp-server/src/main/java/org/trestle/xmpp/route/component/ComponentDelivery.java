@@ -1,5 +1,6 @@
 package org.trestle.xmpp.route.component;
 
+import io.netty.util.concurrent.EventExecutor;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -21,6 +22,13 @@ public interface ComponentDelivery {
      * reconnects. Thread-safe.
      */
     void componentDisconnected(String domain);
+
+    /**
+     * Reports that a connection accepts no more stanzas. Stanzas for its component are held until
+     * {@link #componentConnectionClosed}, so that none overtakes those that are rerouted. Runs on {@code loop}, the connection's
+     * event loop.
+     */
+    void componentConnectionClosing(String domain, String connection, EventExecutor loop);
 
     /**
      * Reports that every node has seen a component connection leave the directory, and that nothing more is written to

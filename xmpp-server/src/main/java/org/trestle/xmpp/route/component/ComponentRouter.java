@@ -40,7 +40,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     private final ComponentReceipts receipts;
     private final ComponentReconnectBuffer reconnectBuffer;
     private final ComponentResendQueue resendQueue;
-    private final ComponentConnectionSelector selector;
+    private final ClosingConnectionBuffer closingConnections;
     private final List<Subscription> subscriptions;
     /** Whether all nodes send delivery receipts for components. */
     private volatile boolean receiptsEnabled;
@@ -66,8 +66,9 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
                 meters);
         resendQueue = new ComponentResendQueue(
                 directory, link, reconnectBuffer, parts.memory(), this::route, onUnknownOutcome);
-        selector = new ComponentConnectionSelector(
+        ComponentConnectionSelector selector = new ComponentConnectionSelector(
                 directory, delivery, bounces, reconnectBuffer, parts.endpoints(), resendQueue, () -> receiptsEnabled);
+        closingConnections = new ClosingConnectionBuffer(link::loop, parts.memory(), bounces, selector::route);
         checkFeatureLevel();
         subscriptions = List.of(
                 directory.listen(reconnectBuffer), directory.listen(this), cluster.onServing(resendQueue::serving));
@@ -86,23 +87,23 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
      * in order.
      */
     public void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
-        if (envelope.source() instanceof Endpoint source) {
-            if (source.loop().inEventLoop()) {
-                selector.route(domain, envelope, excludedConnection);
-            } else {
-                source.runLater(() -> selector.route(domain, envelope, excludedConnection));
-            }
-            return;
-        }
-        EventExecutor loop = link.loop();
+        EventExecutor loop = senderLoop(envelope);
         if (loop.inEventLoop()) {
-            selector.route(domain, envelope, excludedConnection);
+            closingConnections.route(domain, envelope, excludedConnection);
         } else {
-            try {
-                loop.execute(() -> selector.route(domain, envelope, excludedConnection));
-            } catch (RejectedExecutionException stopped) {
-                return; // The event loop has shut down, so there is no sender left to notify.
-            }
+            execute(loop, () -> closingConnections.route(domain, envelope, excludedConnection));
+        }
+    }
+
+    private EventExecutor senderLoop(Envelope envelope) {
+        return envelope.source() instanceof Endpoint source ? source.loop() : link.loop();
+    }
+
+    private static void execute(EventExecutor loop, Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException stopped) {
+            return; // The event loop has shut down, so there is no sender left to notify.
         }
     }
 
@@ -150,8 +151,14 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
         Envelope envelope = new Envelope(stanza, source, 1);
         if (!RemoteSource.isTrackedBySender(envelope)) {
-            route(envelope, connection);
+            String domain = envelope.recipient().domain();
+            execute(senderLoop(envelope), () -> closingConnections.routeUnwritten(domain, envelope, connection));
         }
+    }
+
+    @Override
+    public void componentConnectionClosing(String domain, String connection, EventExecutor loop) {
+        closingConnections.closing(domain, connection, loop);
     }
 
     @Override
@@ -162,6 +169,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
 
     @Override
     public void componentConnectionClosed(String connection) {
+        closingConnections.closed(connection);
         receipts.sendNow(); // No receipt for this connection may follow the next frame.
         broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ConnectionClosed(connection)));
     }
@@ -180,6 +188,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     /** Called about once a second. */
     public void tick() {
         checkFeatureLevel();
+        closingConnections.tick();
         resendQueue.tick();
         reconnectBuffer.tick();
     }
