@@ -1,6 +1,9 @@
 package org.trestle.deploy;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
@@ -8,6 +11,9 @@ import org.opentest4j.TestAbortedException;
 /** A correctly configured cluster of three nodes behind a 1:1 NAT without hairpinning, with split DNS. */
 final class NatSite implements AutoCloseable {
     static final String JOIN_NAME = "join." + TestCluster.DOMAIN;
+
+    /** The host behind the NAT that runs no node. */
+    static final int EDGE_HOST = 4;
 
     final NatNetwork network;
     final TestCluster cluster;
@@ -19,7 +25,7 @@ final class NatSite implements AutoCloseable {
     /** Builds the site, or skips the test if this host cannot create network namespaces. */
     NatSite() throws IOException, InterruptedException {
         try {
-            network = resources.add(NatNetwork.open(3));
+            network = resources.add(NatNetwork.open(EDGE_HOST));
         } catch (IOException notPermitted) {
             throw new TestAbortedException(
                     "SKIPPED: network namespaces cannot be made here: " + notPermitted.getMessage());
@@ -104,6 +110,46 @@ final class NatSite implements AutoCloseable {
                 ticketOrDomain,
                 "--resolver",
                 publicZone.address());
+    }
+
+    /** Starts an edge on its own host, and adds it to the cluster under the join name. */
+    void addEdge() throws IOException, InterruptedException {
+        String address = network.privateAddress(EDGE_HOST);
+        Path config = Files.writeString(node().directory().resolveSibling("edge.conf"), """
+                trestle.edge { data = "%s", inner = %s, outer = %s, public-address = %s, http = null, timeout = 20 s }
+                trestle.turn.peers.allow = ["%s"]
+                """.formatted(
+                        node().directory().resolveSibling("edge"),
+                        address,
+                        address,
+                        network.publicAddress(EDGE_HOST),
+                        network.publicNetwork()));
+        List<String> edge = new ArrayList<>(network.onHost(EDGE_HOST));
+        edge.addAll(List.of(
+                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString(),
+                "edge",
+                "init",
+                "--config",
+                config.toString()));
+        String token = Shell.run(edge.toArray(String[]::new)).strip().replaceFirst("(?s).*\\s", "");
+        edge.set(edge.indexOf("init"), "run");
+        Path log = config.resolveSibling("edge.log");
+        ProcessBuilder builder =
+                new ProcessBuilder(edge).redirectErrorStream(true).redirectOutput(log.toFile());
+        builder.environment().put("TRESTLE_JAVA_OPTS", NodeProcess.JAVA);
+        Process process = builder.start();
+        resources.add(() -> process.destroyForcibly().waitFor());
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "the edge is added; see " + log,
+                () -> succeeds("edge", "add", "edge1", address, token, "--publish", JOIN_NAME));
+        Await.untilTrue(Await.TIMEOUT, () -> "the edge is connected", () -> succeeds("edge", "status", "--check"));
+    }
+
+    private boolean succeeds(String... words) {
+        AdminSocket.Answer answer = node().tryCommand(
+                        Stream.concat(Stream.of("trestle"), Stream.of(words)).toArray(String[]::new));
+        return answer != null && answer.succeeded();
     }
 
     /** Runs a program on the outside host. */

@@ -259,4 +259,20 @@ final class OutsideDiagnosisIT {
         node.command("turn", "public-ip", network.privateAddress(1));
         first("FAILURE: outside clients cannot reach the private address that the relay advertises on node1");
     }
+
+    @Test
+    @Order(14)
+    void theProbeTestsTheRelayOfAnEdge() throws Exception {
+        site.addEdge();
+        String edge = network.publicAddress(NatSite.EDGE_HOST);
+        site.publicZone.publish(replaced(site.publicRecords(), "^(join.* A ).*", "$1" + edge));
+        network.blockIncoming("ip daddr " + network.privateAddress(NatSite.EDGE_HOST) + " udp dport " + RANGE);
+        assertContains(
+                site.probe().text(),
+                "SUCCESS: UDP port 3478 of the relay " + edge + " answers",
+                "SUCCESS: the join name " + NatSite.JOIN_NAME + " resolves to " + edge
+                        + ", which leads to this cluster");
+        assertContains(
+                doctor().text(), "a firewall drops inbound UDP " + RANGE + " of the relay " + edge + ": 0 of 20");
+    }
 }

@@ -4,17 +4,23 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.console.Capability;
 import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.diagnostics.outside.ProbeTicket;
+import org.trestle.node.diagnostics.reachability.EdgeTargets;
 import org.trestle.node.diagnostics.reachability.EvidenceRoute;
 import org.trestle.node.diagnostics.reachability.EvidenceStore;
 import org.trestle.node.diagnostics.reachability.JoinHostObserver;
 import org.trestle.node.diagnostics.reachability.OutsideTraffic;
 import org.trestle.node.diagnostics.reachability.PublishedNameChecks;
 import org.trestle.node.diagnostics.reachability.ReachabilityCommands;
+import org.trestle.node.edge.serve.EdgeAwareRelays;
 import org.trestle.node.web.login.AdminAuthenticator;
+import org.trestle.turn.probe.ProbeLogin;
+import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 
 /** Builds the checks of reachability from outside, and connects them to the traffic that serves as evidence. */
@@ -35,6 +41,11 @@ final class NodeReachability {
                 traffic.connected(client, peer.server().getPort());
             }
         });
+        EdgeTargets edges = new Edges(
+                services.edges,
+                services.edges
+                        .relays(ExternalServices.NONE, services.externalRelays)
+                        .outside());
         GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
         EvidenceStore.Parts parts = new EvidenceStore.Parts(
                 runtime.cluster,
@@ -48,7 +59,10 @@ final class NodeReachability {
                                 Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
                         .distinct()
                         .toList(),
-                () -> JoinNameCheck.namesOf(guests.get().url()),
+                // A node may be unable to reach the public side of an edge, which has its own checks of its names.
+                () -> JoinNameCheck.namesOf(guests.get().url()).stream()
+                        .filter(name -> !edges.joinNames().contains(name))
+                        .toList(),
                 runtime.timers::nanos,
                 runtime.timers::now);
         store = new EvidenceStore(parts);
@@ -58,9 +72,47 @@ final class NodeReachability {
                         new ReachabilityCommands.Dependencies(
                                 lifetime -> services.relays.login(PROBE_USER, lifetime),
                                 () -> !services.externalRelays.list().isEmpty(),
-                                () -> !services.edges.store.edges().isEmpty(),
+                                edges,
                                 runtime.random)),
                 new PublishedNameChecks(parts, services.resolver, threads));
+    }
+
+    /** @param offered the TURN servers that outside clients get, which issue each edge's own credentials */
+    private record Edges(NodeEdges edges, ExternalServices offered) implements EdgeTargets {
+        @Override
+        public boolean exist() {
+            return !edges.store.edges().isEmpty();
+        }
+
+        @Override
+        public List<ProbeTicket.RelayEndpoints> relays() {
+            ExternalServices.Logins logins = offered.logins(PROBE_USER);
+            return edges.links.states().stream()
+                    .filter(link -> link.relaying() && !link.edge().draining())
+                    .flatMap(link -> Stream.ofNullable(link.profile()))
+                    .map(profile -> endpoints(profile, logins))
+                    .toList();
+        }
+
+        private static ProbeTicket.RelayEndpoints endpoints(EdgeProfile edge, ExternalServices.Logins logins) {
+            List<ExternalServices.Service> services = EdgeAwareRelays.publicServices(edge);
+            ExternalServices.Login login = logins.of(services.get(0));
+            return new ProbeTicket.RelayEndpoints(
+                    edge.publicHost(),
+                    edge.turnPort(),
+                    edge.turnName(),
+                    services.stream()
+                            .filter(service -> service.type().equals("turns"))
+                            .map(ExternalServices.Service::port)
+                            .toList(),
+                    edge.firstRelayPort() + "-" + edge.lastRelayPort(),
+                    login == null ? null : new ProbeLogin(login.username(), login.password()));
+        }
+
+        @Override
+        public List<String> joinNames() {
+            return JoinNameCheck.namesOf(edges.joinOrigin(null));
+        }
     }
 
     List<Capability> capabilities() {

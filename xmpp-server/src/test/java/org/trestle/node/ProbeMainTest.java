@@ -25,7 +25,7 @@ final class ProbeMainTest {
     }
 
     private static String ticket(Instant expires) {
-        return new ProbeTicket("t", expires, null, List.of(), List.of(), InsideNetworks.PRIVATE, List.of(), List.of())
+        return new ProbeTicket("t", expires, List.of(), List.of(), InsideNetworks.PRIVATE, List.of(), List.of())
                 .encode();
     }
 

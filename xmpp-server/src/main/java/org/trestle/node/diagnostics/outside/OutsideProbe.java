@@ -202,7 +202,7 @@ public final class OutsideProbe {
         }
         return concurrently(relays.stream().limit(MAX_TARGETS).map(relay -> () -> {
             String host = NetUtil.toAddressString(relay.getAddress());
-            return relay(new ProbeTicket.RelayEndpoints(host, relay.getPort(), host, List.of(), ""));
+            return relay(new ProbeTicket.RelayEndpoints(host, relay.getPort(), host, List.of(), "", null));
         }));
     }
 
@@ -244,7 +244,7 @@ public final class OutsideProbe {
                 .findFirst()
                 .ifPresent(target -> checks.addAll(relayCertificate(relay, target.address())));
         checks.add(RelayPathChecks.sampleRange(
-                relay, targets.stream().filter(answering::contains).findFirst().orElse(null), ticket.login()));
+                relay, targets.stream().filter(answering::contains).findFirst().orElse(null)));
         return checks;
     }
 

@@ -14,14 +14,12 @@ import org.trestle.turn.probe.ProbeLogin;
  * Tells the outside probe what to test, and authorizes it to create TURN allocations and to submit its report.
  *
  * @param token authorizes the report; empty if the probe was given only a domain
- * @param login null if the cluster cannot issue TURN credentials
  * @param joinNames the names, with optional ports, at which guests open the join page
  * @param inside the networks that are not outside
  */
 public record ProbeTicket(
         String token,
         Instant expires,
-        @Nullable ProbeLogin login,
         List<String> domains,
         List<String> joinNames,
         InsideNetworks inside,
@@ -45,19 +43,25 @@ public record ProbeTicket(
      * @param host its advertised address
      * @param tlsHost the name that it advertises to TLS clients, or its address
      * @param range its relay ports, such as {@code 24000-29999}
+     * @param login null if the cluster cannot issue credentials for it
      */
-    public record RelayEndpoints(String host, int port, String tlsHost, List<Integer> tlsPorts, String range) {}
+    public record RelayEndpoints(
+            String host,
+            int port,
+            String tlsHost,
+            List<Integer> tlsPorts,
+            String range,
+            @Nullable ProbeLogin login) {}
 
     /** Returns the ticket for a probe that knows only what public DNS says about a domain. */
     public static ProbeTicket ofDomain(String domain) {
         return new ProbeTicket(
-                "", Instant.MAX, null, List.of(domain), List.of(), InsideNetworks.PRIVATE, List.of(), List.of());
+                "", Instant.MAX, List.of(domain), List.of(), InsideNetworks.PRIVATE, List.of(), List.of());
     }
 
     public String encode() {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(token, Long.toString(expires.toEpochMilli())));
-        rows.add(login == null ? List.of() : List.of(login.username(), login.password()));
         rows.add(domains);
         rows.add(joinNames);
         rows.add(inside.networks().stream().map(IpNetwork::text).toList());
@@ -74,7 +78,9 @@ public record ProbeTicket(
                 Integer.toString(relay.port()),
                 relay.tlsHost(),
                 join(relay.tlsPorts()),
-                relay.range())));
+                relay.range(),
+                relay.login() == null ? "" : relay.login().username(),
+                relay.login() == null ? "" : relay.login().password())));
         return CompactText.encode(PREFIX, rows);
     }
 
@@ -83,26 +89,29 @@ public record ProbeTicket(
     }
 
     private static ProbeTicket of(List<List<String>> rows) {
-        List<String> login = rows.get(1);
         return new ProbeTicket(
                 rows.get(0).get(0),
                 Instant.ofEpochMilli(Long.parseLong(rows.get(0).get(1))),
-                login.isEmpty() ? null : new ProbeLogin(login.get(0), login.get(1)),
+                rows.get(1),
                 rows.get(2),
-                rows.get(3),
-                new InsideNetworks(rows.get(4).stream().map(IpNetwork::of).toList()),
+                new InsideNetworks(rows.get(3).stream().map(IpNetwork::of).toList()),
                 tagged(rows, "node")
                         .map(row -> new NodeEndpoints(
                                 row.get(1), Integer.parseInt(row.get(2)), ports(row.get(3)), row.get(4), row.get(5)))
                         .toList(),
                 tagged(rows, "relay")
                         .map(row -> new RelayEndpoints(
-                                row.get(1), Integer.parseInt(row.get(2)), row.get(3), ports(row.get(4)), row.get(5)))
+                                row.get(1),
+                                Integer.parseInt(row.get(2)),
+                                row.get(3),
+                                ports(row.get(4)),
+                                row.get(5),
+                                row.get(6).isEmpty() ? null : new ProbeLogin(row.get(6), row.get(7))))
                         .toList());
     }
 
     private static Stream<List<String>> tagged(List<List<String>> rows, String tag) {
-        return rows.stream().skip(5).filter(row -> row.get(0).equals(tag));
+        return rows.stream().skip(4).filter(row -> row.get(0).equals(tag));
     }
 
     private static String join(List<Integer> ports) {

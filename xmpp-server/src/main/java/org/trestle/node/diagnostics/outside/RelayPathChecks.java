@@ -104,8 +104,8 @@ public final class RelayPathChecks {
      *
      * @param working a listening port that answers; null if there is none
      */
-    static OutsideCheck sampleRange(
-            ProbeTicket.RelayEndpoints relay, @Nullable ProbeTarget working, @Nullable ProbeLogin login) {
+    static OutsideCheck sampleRange(ProbeTicket.RelayEndpoints relay, @Nullable ProbeTarget working) {
+        ProbeLogin login = relay.login();
         String untested = "the relay ports of " + relay.host() + " were not tested: ";
         if (working == null || login == null) {
             return OutsideCheck.notVerified(

@@ -64,6 +64,27 @@ final class MediaReachability {
         return media.found;
     }
 
+    /** Returns what the reports say about the relays of edges. Their traffic is judged by the edges' own checks. */
+    static List<Finding> ofEdges(List<NodeEvidence> nodes, Set<String> hosts) {
+        List<Finding> found = new ArrayList<>();
+        for (Subject subject : List.of(Subject.TURN_UDP, Subject.RELAY_RANGE, Subject.TURN_TCP)) {
+            for (ReportedChecks.Reported each : ReportedChecks.of(nodes).about(subject)) {
+                OutsideCheck check = each.check();
+                if (hosts.contains(check.host())) {
+                    boolean isOutage = check.outcome() == CheckOutcome.FAILED && subject != Subject.TURN_TCP;
+                    found.add(new Finding(
+                            check.outcome(),
+                            Layer.NETWORK,
+                            isOutage ? MEDIA : Set.of(),
+                            each.description(),
+                            check.remedy(),
+                            Set.of()));
+                }
+            }
+        }
+        return found;
+    }
+
     /** A private address is correct for a site without outside users, so it fails only if such users exist. */
     private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays) {
         String description = hidden.stream()

@@ -59,13 +59,12 @@ public final class ReachabilityCommands implements Capability {
     /**
      * @param logins issues TURN credentials with a lifetime; returns null if they are switched off
      * @param hasExternalRelays whether clients are also offered external TURN servers
-     * @param hasEdgeRelays whether outside clients use the relays of edges, whose own checks report on media, instead of
-     *     those of the nodes
+     * @param edges the edges, if there are any
      */
     public record Dependencies(
             Function<Duration, ExternalServices.@Nullable Login> logins,
             BooleanSupplier hasExternalRelays,
-            BooleanSupplier hasEdgeRelays,
+            EdgeTargets edges,
             SecureRandom random) {}
 
     public ReachabilityCommands(EvidenceStore store, Dependencies dependencies) {
@@ -116,7 +115,8 @@ public final class ReachabilityCommands implements Capability {
         EvidenceStore.ClusterEvidence evidence = store.collect();
         List<KnownRelay> relays = outsideRelays();
         InsideNetworks inside = parts.config().inside();
-        boolean isPublic = !parts.joinNames().get().isEmpty()
+        boolean isPublic = dependencies.edges().exist()
+                || !parts.joinNames().get().isEmpty()
                 || parts.publicName() != null
                 || relays.stream()
                         .anyMatch(known -> !inside.contains(known.relay().host()));
@@ -128,6 +128,11 @@ public final class ReachabilityCommands implements Capability {
                 .forEach(node -> node.latest(Sighting.Kind.JOIN_HOST, 0)
                         .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
                         .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
+        found.addAll(MediaReachability.ofEdges(
+                evidence.nodes(),
+                dependencies.edges().relays().stream()
+                        .map(ProbeTicket.RelayEndpoints::host)
+                        .collect(Collectors.toSet())));
         if (!evidence.silent().isEmpty()) {
             found.add(Finding.silentNodes(evidence.silent()));
         }
@@ -146,7 +151,7 @@ public final class ReachabilityCommands implements Capability {
     }
 
     private List<KnownRelay> outsideRelays() {
-        boolean hasEdges = dependencies.hasEdgeRelays().getAsBoolean();
+        boolean hasEdges = dependencies.edges().exist();
         return parts.relays().get().stream()
                 .filter(known -> known.alive() && known.relay().accepting())
                 .filter(known -> !hasEdges
@@ -166,19 +171,23 @@ public final class ReachabilityCommands implements Capability {
         String token = Base64.getUrlEncoder().encodeToString(secret);
         store.announceToken(token);
         ExternalServices.Login login = dependencies.logins().apply(EvidenceStore.TICKET_LIFETIME);
+        List<ProbeTicket.RelayEndpoints> relays =
+                new ArrayList<>(dependencies.edges().relays());
+        outsideRelays().forEach(known -> relays.add(endpoints(known.relay(), login)));
         return new ProbeTicket(
                 token,
                 parts.clock().get().plus(EvidenceStore.TICKET_LIFETIME).truncatedTo(ChronoUnit.SECONDS),
-                login == null ? null : new ProbeLogin(login.username(), login.password()),
                 // The other domains may be internal ones, such as those of Jitsi Meet, which have no public records.
                 domains.subList(0, 1),
-                parts.joinNames().get(),
+                Stream.concat(parts.joinNames().get().stream(), dependencies.edges().joinNames().stream())
+                        .toList(),
                 parts.config().inside(),
                 store.collect().nodes().stream().map(NodeEvidence::endpoints).toList(),
-                outsideRelays().stream().map(known -> endpoints(known.relay())).toList());
+                relays);
     }
 
-    private static ProbeTicket.RelayEndpoints endpoints(RelayAnnouncement relay) {
+    private static ProbeTicket.RelayEndpoints endpoints(
+            RelayAnnouncement relay, ExternalServices.@Nullable Login login) {
         return new ProbeTicket.RelayEndpoints(
                 relay.host(),
                 relay.port(),
@@ -186,7 +195,8 @@ public final class ReachabilityCommands implements Capability {
                 Stream.of(relay.tlsPort(), relay.sharedPort())
                         .filter(port -> port != 0)
                         .toList(),
-                relay.relayPorts().first() + "-" + relay.relayPorts().last());
+                relay.relayPorts().first() + "-" + relay.relayPorts().last(),
+                login == null ? null : new ProbeLogin(login.username(), login.password()));
     }
 
     private static String commandLine(ProbeTicket ticket) {

@@ -24,12 +24,17 @@ final class CompactTextTest {
     private static final ProbeTicket TICKET = new ProbeTicket(
             "token",
             Instant.ofEpochMilli(5_000),
-            new ProbeLogin("user", "password"),
             List.of("bücher.example"),
             List.of(),
             InsideNetworks.PRIVATE,
             List.of(new ProbeTicket.NodeEndpoints("203.0.113.1", 5222, List.of(), "id", "AB:CD")),
-            List.of(new ProbeTicket.RelayEndpoints("203.0.113.1", 3478, "turn.example", List.of(5349, 443), "1-2")));
+            List.of(new ProbeTicket.RelayEndpoints(
+                    "203.0.113.1",
+                    3478,
+                    "turn.example",
+                    List.of(5349, 443),
+                    "1-2",
+                    new ProbeLogin("user", "password"))));
 
     @Test
     void survivesLineBreaksThatATerminalInserts() throws ConsoleException {

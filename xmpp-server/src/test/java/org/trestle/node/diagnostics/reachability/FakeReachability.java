@@ -82,7 +82,8 @@ public final class FakeReachability {
     public Capability capability() {
         return new ReachabilityCommands(
                 store,
-                new ReachabilityCommands.Dependencies(lifetime -> null, () -> false, () -> false, new SecureRandom()));
+                new ReachabilityCommands.Dependencies(
+                        lifetime -> null, () -> false, EdgeTargets.NONE, new SecureRandom()));
     }
 
     /** Records a login, an allocation over UDP and a relayed packet, all from this address. */
