@@ -267,7 +267,9 @@ final class ApiV1SpacesTest {
         assertEquals("405 invalidOperation", failure(wrongMethod));
         assertEquals(List.of("GET, POST"), wrongMethod.headers().allValues("allow"));
         assertEquals("400 invalidOperation", failure(send("POST", SPACES, "name=%")));
-        assertEquals("400 invalidOperation", failure(send("POST", SPACES, "{\"name\":1}")));
+        HttpResponse<String> json = send("POST", SPACES, "{\"name\":1}");
+        assertEquals("400 invalidOperation", failure(json));
+        assertTrue(json.body().contains("does not accept JSON"), json.body());
         assertTrue(failure(send("POST", SPACES, "%EF%BF%BF=1")).startsWith("400 parameterError"));
     }
 

@@ -37,6 +37,10 @@ record ApiV1Request(
                 : "";
         List<String> path = List.of(subPath.split("/"));
         ApiV1Operation operation = ApiV1Operation.of(request.method(), path);
+        if (request.text().stripLeading().startsWith("{")) {
+            throw ApiV1Exception.operation(
+                    HttpResponseStatus.BAD_REQUEST, "/api/v1 does not accept JSON; send a URL-encoded form");
+        }
         Map<String, String> form = new LinkedHashMap<>();
         try {
             for (Map.Entry<String, List<String>> field :
