@@ -46,7 +46,10 @@ public record ByteFormat(int version) {
         out.flush();
     }
 
-    /** Decodes the bytes. Throws only {@link UnreadableException}, if they are corrupt or have a newer version. */
+    /**
+     * Decodes the bytes. Throws {@link UnreadableException} if they are corrupt or have a newer version, and no other
+     * exception.
+     */
     public <T> T read(byte[] bytes, Reader<T> fields) {
         try {
             return fields.read(open(new ByteArrayInputStream(bytes)));
@@ -83,7 +86,7 @@ public record ByteFormat(int version) {
         if (length < 0) {
             throw new IOException("invalid field length " + length);
         }
-        byte[] value = in.readNBytes(length); // allocates no more than the available input
+        byte[] value = in.readNBytes(length); // readNBytes allocates no more memory than the input contains.
         if (value.length < length) {
             throw new EOFException();
         }

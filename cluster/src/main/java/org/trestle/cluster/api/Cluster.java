@@ -52,9 +52,9 @@ public interface Cluster {
     boolean serving();
 
     /**
-     * Returns whether the lease is valid right now according to the clock. Unlike {@link #serving}, this is also false
-     * if the process was paused for longer than its lease and has not fenced itself yet. Other nodes may have taken
-     * over by then.
+     * Returns whether this node's lease is valid according to the clock. Unlike {@link #serving}, this is also false if
+     * the process was paused for longer than its lease and has not fenced itself yet. Other nodes may have taken over
+     * its sessions by then.
      */
     default boolean hasValidLease() {
         return serving();
@@ -69,9 +69,9 @@ public interface Cluster {
     }
 
     /**
-     * Registers a listener that receives {@code false} when the node has had no quorum for the lease time or leaves,
-     * and {@code true} when it serves. It is called immediately with the current value and then in order, never on an
-     * event loop's critical path. It must not block.
+     * Registers a listener that receives {@code true} when the node starts serving clients, and {@code false} when it
+     * has had no quorum for the lease time or leaves the cluster. The listener is called immediately with the current
+     * value and then for each change, in order, never on an event loop's critical path. It must not block.
      */
     Subscription onServing(Consumer<Boolean> listener);
 }

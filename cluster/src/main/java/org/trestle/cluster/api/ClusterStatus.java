@@ -33,9 +33,9 @@ public record ClusterStatus(
     /**
      * A cluster member.
      *
-     * @param client the address to which its clients connect; the older product lists peers by it
-     * @param voting false while it is joining
-     * @param up whether this node has heard from it within the lease
+     * @param client the address to which its clients connect; Cisco Meeting Server lists peers by this address
+     * @param voting false while the member is joining
+     * @param up whether this node has heard from the member within the lease time
      * @param lastHeard time since the last contact; zero for this node, null if there was none
      */
     public record Peer(

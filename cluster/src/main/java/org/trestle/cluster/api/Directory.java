@@ -15,11 +15,11 @@ public interface Directory {
 
     /** The reason why an entry was removed. */
     enum Cause {
-        /** Its owner closed it. */
+        /** The session or component connection was closed. */
         CLOSED,
         /** A later bind of the same full JID replaced it. */
         REPLACED,
-        /** Its node was declared lost or started a new epoch. */
+        /** The entry's node was declared lost or started a new epoch. */
         NODE_LOST
     }
 
@@ -27,7 +27,7 @@ public interface Directory {
     interface Listener {
         default void bound(Binding binding) {}
 
-        /** The attributes changed. */
+        /** The attributes of a binding changed. */
         default void updated(Binding before, Binding after) {}
 
         default void unbound(Binding binding, Cause cause) {}

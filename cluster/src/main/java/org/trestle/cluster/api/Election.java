@@ -23,7 +23,7 @@ public record Election(
     /** The reason why a running leader stepped down. Only that leader knows it. */
     public enum StepDownReason {
         HANDED_OVER,
-        /** Its process was paused, for example on a frozen or overloaded host. */
+        /** The leader's process was paused, for example on a frozen or overloaded host. */
         STOOD_STILL
     }
 }

@@ -20,9 +20,8 @@ public final class Failures {
     public static String describe(Throwable failure) {
         Throwable cause = cause(failure);
         String message = cause.getMessage();
-        if (cause
-                instanceof
-                UnknownHostException) { // For a cached lookup failure, the exception message is only the host name.
+        if (cause instanceof UnknownHostException) {
+            // For a cached lookup failure, the exception message is only the host name.
             return "cannot resolve host " + String.valueOf(message).split(": ", 2)[0];
         }
         if (cause instanceof PortUnreachableException) {

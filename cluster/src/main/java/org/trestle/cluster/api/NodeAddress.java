@@ -31,7 +31,7 @@ public record NodeAddress(String host, int port) {
             host = text.substring(1, close);
             colon = close + 1 < text.length() && text.charAt(close + 1) == ':' ? close + 1 : -1;
         } else if (colon >= 0 && text.indexOf(':') != colon) {
-            colon = -1; // a bare IPv6 address
+            colon = -1; // The text is an IPv6 address without brackets or port.
         } else if (colon >= 0) {
             host = text.substring(0, colon);
         }

@@ -54,8 +54,9 @@ public interface NodeBus {
     SendResult send(NodeId node, ByteBuf frame);
 
     /**
-     * Returns whether the link to {@code node} and the budget of all links have room for a frame of this size and priority, and records a
-     * refusal if they have not. A caller asks before it sends on behalf of a peer. Thread-safe.
+     * Returns whether the link to {@code node} and the memory budget that all links share have room for a frame of this
+     * size and priority. If they do not, the refusal is counted. Call this method before sending a frame on behalf of a
+     * client. Thread-safe.
      */
     default boolean admits(NodeId node, int bytes, Priority priority) {
         return true;
@@ -71,14 +72,16 @@ public interface NodeBus {
     SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged);
 
     /**
-     * Holds a frame that cannot be processed until this node serves, and takes ownership of its reference. The frame is
-     * returned then, even after a restart. Returns false if the buffer is full.
+     * Holds a frame that cannot be processed while this node is fenced, and takes ownership of its reference. The frame
+     * goes to the {@link #onReturned} handler when the node serves again, even after a restart. Returns false if the
+     * buffer is full.
      */
     boolean holdUntilServing(ByteBuf frame);
 
     /**
      * Runs {@code task} on the calling event loop as soon as other nodes have acknowledged everything that this loop
-     * has sent so far. A returned frame counts once it has been sent again.
+     * has sent so far. If a frame is returned to the sender, the task also waits for the frame that is sent in its
+     * place.
      */
     default void onAcknowledged(Runnable task) {
         task.run();

@@ -5,18 +5,18 @@ package org.trestle.cluster.api;
  * earlier constant wins.
  */
 public enum NodeDownReason {
-    /** Its disk was full, so it stopped. */
+    /** The node stopped because its disk was full. */
     DISK_FULL,
-    /** It was shut down gracefully. */
+    /** The node was shut down gracefully. */
     STOPPED,
-    /** It is no longer a member. */
+    /** The node is no longer a member. */
     REMOVED,
-    /** It detected that its process had been paused, for example on a frozen or overloaded host. */
+    /** The node detected that its process had been paused, for example on a frozen or overloaded host. */
     STOOD_STILL,
-    /** It kept running but could not reach a majority. */
+    /** The node kept running but could not reach a majority. */
     CUT_OFF,
-    /** Its process ended without a graceful shutdown. */
+    /** The node's process ended without a graceful shutdown. */
     KILLED,
-    /** It stopped responding for a reason that other nodes cannot determine. */
+    /** The node stopped responding for a reason that other nodes cannot determine. */
     SILENT
 }

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface StandbyAssignment {
 
-    /** A standby in one of its epochs. After it starts a new epoch, everything must be replicated again. */
+    /**
+     * A standby node and its current epoch. When the standby starts a new epoch, all sessions must be replicated to it
+     * again.
+     */
     record Standby(NodeId node, long epoch) {}
 
     /** Never assigns a standby. */

@@ -26,7 +26,7 @@ public final class TableCatalog {
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
 
-            // Certificates. One that is rolled back might have expired.
+            // Certificates. A rollback leaves them unchanged, because an older certificate might have expired.
             Map.entry(".acme", DURABLE_STATE),
             Map.entry(".acme-challenges", LIVE_STATE),
 

@@ -26,9 +26,9 @@ public interface Tables {
     CompletionStage<Outcome> commit(Change change);
 
     /**
-     * Commits a change that takes effect only if the current epoch of {@code node} still lasts at its log index. A change that was
-     * delayed by a partition therefore cannot follow the changes of the node that took over. Below feature level 5 this is the same as
-     * {@link #commit}.
+     * Commits a change that takes effect only if {@code node} is still in its current epoch when the change is applied.
+     * A change that was delayed by a partition therefore cannot overwrite the changes of the node that took over. Below
+     * feature level 5 this is the same as {@link #commit}.
      */
     default CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
         return commit(change);
@@ -65,16 +65,16 @@ public interface Tables {
     Set<String> names();
 
     /**
-     * Returns the size and limit of one share of the replicated state, such as {@link Resource#STATE_ROOMS}. The limit is 0
-     * while it is not known.
+     * Returns the size and limit of one share of the replicated state. A share is the memory quota for one kind of
+     * content, such as {@link Resource#STATE_ROOMS}. The limit is 0 while it is not known.
      */
     default StateUsage.Part use(Resource share) {
         return new StateUsage.Part(share.id(), 0, 0);
     }
 
     /**
-     * Returns whether a consumer with this priority may add to a share of the replicated state. A negative answer counts as
-     * a refusal and raises the alarm of the share.
+     * Returns whether a client with this priority may add data to a share (memory quota) of the replicated state. A
+     * negative answer counts as a refusal and raises the alarm for that share.
      */
     default boolean admits(Resource share, Priority priority) {
         return true;

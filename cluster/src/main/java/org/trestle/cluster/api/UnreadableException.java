@@ -23,7 +23,7 @@ public final class UnreadableException extends IllegalArgumentException {
         return new UnreadableException("is damaged: " + how, false, cause);
     }
 
-    /** Whether a newer version of this program can read it. */
+    /** Returns whether the data is intact but requires a newer version of this program. */
     public boolean isNewer() {
         return newer;
     }

@@ -54,7 +54,10 @@ public final class Budget {
                 .register(registry);
     }
 
-    /** Charges the amount if it fits into the share of the priority. Otherwise records a refusal and returns false. */
+    /**
+     * Charges the amount if the total stays within the fraction of the limit that this priority may use. Otherwise
+     * records a refusal and returns false.
+     */
     public boolean tryAcquire(long amount, Priority priority) {
         long share = priority.shareOf(limit);
         while (true) {
@@ -69,7 +72,10 @@ public final class Budget {
         }
     }
 
-    /** Charges an amount that cannot be refused. The caller is responsible for shedding consumers afterwards. */
+    /**
+     * Charges an amount that cannot be refused. If the limit is exceeded, the caller must then free the resource by
+     * disconnecting or evicting consumers.
+     */
     public void acquire(long amount) {
         used.addAndGet(amount);
     }
@@ -78,7 +84,7 @@ public final class Budget {
         used.addAndGet(-amount);
     }
 
-    /** Returns whether the amount would fit into the share of the priority, without charging or recording anything. */
+    /** Returns whether {@link #tryAcquire} would succeed, without charging or recording anything. */
     public boolean admits(long amount, Priority priority) {
         return amount <= priority.shareOf(limit) - used.get();
     }

@@ -71,7 +71,7 @@ public enum Resource {
         COUNT
     }
 
-    /** Advice that several resources share. */
+    /** Advice for operators that applies to several resources. */
     private static final class Remedy {
         static final String MORE_HEAP =
                 "give the nodes a larger heap (-Xmx in TRESTLE_JAVA_OPTS) and restart them one at a time";

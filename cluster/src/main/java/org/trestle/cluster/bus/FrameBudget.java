@@ -8,7 +8,10 @@ import org.trestle.cluster.budget.Resource;
 
 /** Charges the frames that all event loops keep for all other nodes to one budget of direct memory. Thread-safe. */
 final class FrameBudget {
-    /** The objects that describe a frame. They are on the heap, which many tiny frames would otherwise exhaust. */
+    /**
+     * The heap memory of the objects that describe one frame. It is charged too, because many tiny frames would
+     * otherwise exhaust the heap.
+     */
     private static final int OVERHEAD_BYTES = 256;
 
     private final Budget budget;
@@ -17,7 +20,10 @@ final class FrameBudget {
         this.budget = new Budget(Resource.BUS_FRAMES, limit, registry);
     }
 
-    /** Must be called with the same readable bytes as {@link #release}. */
+    /**
+     * Charges a frame to the budget. The frame must have the same number of readable bytes when it is passed to
+     * {@link #release}.
+     */
     void acquire(ByteBuf frame) {
         budget.acquire(frame.readableBytes() + OVERHEAD_BYTES);
     }
@@ -47,7 +53,10 @@ final class FrameBudget {
         return admitted;
     }
 
-    /** Returns whether frames that their receiver has acknowledged must be dropped to make room. */
+    /**
+     * Returns whether the budget is so full that acknowledged frames, which are normally retained for a while, must be
+     * dropped.
+     */
     boolean isScarce() {
         return !budget.admits(0, Priority.UNAUTHENTICATED);
     }

@@ -15,8 +15,8 @@ record FrameHeader(long sender, long receiver, int lane, long number, boolean ur
     static final int LENGTH = 3 * Long.BYTES;
 
     /**
-     * Marks an acknowledgement which confirms that everything the receiver sent as a result of these frames has also
-     * arrived. Older releases ignore it as an unknown lane.
+     * Marks a second acknowledgement, which confirms that the output that these frames caused on the receiver has also
+     * reached its destinations. Older releases ignore it as an unknown lane.
      */
     static final int PASSED = 1 << 15;
 

@@ -16,8 +16,9 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Receives the frames from one node. Each frame is delivered once and in order, whichever connection it arrives on.
- * Acknowledgements are batched and sent every {@link #ACK_INTERVAL}, after a large amount of data, or immediately for an
- * urgent frame. Slightly later it notifies the sender that they were {@linkplain FrameHeader#PASSED passed on}. Thread-safe.
+ * Acknowledgements are batched and sent every {@link #ACK_INTERVAL}, after a large amount of data, or immediately for
+ * an urgent frame. A {@linkplain FrameHeader#PASSED second acknowledgement} follows when the output that the frames
+ * caused has been acknowledged too. Thread-safe.
  */
 final class IncomingFrames {
     static final Duration ACK_INTERVAL = Duration.ofMillis(50);
@@ -134,8 +135,8 @@ final class IncomingFrames {
     }
 
     /**
-     * Gives the event loops one interval to process the accepted frames, and then waits until their own output is
-     * acknowledged.
+     * Prepares the second acknowledgement ({@link FrameHeader#PASSED}). Gives the event loops one interval to process
+     * the accepted frames, and then waits until their own output is acknowledged.
      */
     private void passOn() {
         Map<Lane, Long> accepted = new HashMap<>();
@@ -158,7 +159,10 @@ final class IncomingFrames {
         scheduleAck();
     }
 
-    /** Only one thread sends acknowledgements at a time. It also does the work of threads that arrive meanwhile. */
+    /**
+     * Sends the due acknowledgements. Only one thread sends at a time, and it also does the work of threads that arrive
+     * meanwhile.
+     */
     private void acknowledge() {
         if (ackRequests.getAndIncrement() > 0) {
             return;

@@ -29,8 +29,8 @@ final class LoopSender {
     private final FrameHeader nowhere;
     private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
     /**
-     * Frames that could not be sent, or that were sent in an ended epoch of either node. They are returned once this
-     * node serves.
+     * Frames that could not be sent, or that were sent in an ended epoch of either node. They are returned to the
+     * sender once this node serves clients again.
      */
     private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
 
@@ -40,8 +40,10 @@ final class LoopSender {
     private final List<Awaited> awaited = new ArrayList<>();
 
     /**
-     * A task that runs when each link has acknowledged its sequence number. {@code again} means that returned frames
-     * were still waiting to be resent.
+     * A task that waits for acknowledgements.
+     *
+     * @param numbers the sequence number that each link must acknowledge
+     * @param again whether returned frames had yet to be resent, so that the task must then wait for those too
      */
     private record Awaited(Map<OutgoingFrames, Long> numbers, boolean again, Runnable task) {}
 
@@ -57,8 +59,10 @@ final class LoopSender {
     }
 
     /**
-     * Sends {@code frame} and takes ownership of it. With {@code keep}, it is queued if it cannot be sent now. A
-     * non-null {@code onAck} makes it urgent.
+     * Sends {@code frame} and takes ownership of it.
+     *
+     * @param keep whether to queue the frame if it cannot be sent now
+     * @param onAck if not null, the receiver is asked for an immediate acknowledgement, after which this task runs
      */
     SendResult send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable onAck) {
         long epoch = bus.epoch();
@@ -198,7 +202,7 @@ final class LoopSender {
             Map<OutgoingFrames, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
             if (each.again || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onAcknowledged(each.task); // the returned frames have been resent, so wait for those
+                onAcknowledged(each.task); // The returned frames have been resent, so wait for them too.
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -254,7 +258,7 @@ final class LoopSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
-            now.forEach(this::returnFrames); // frames that are resent here may be returned again in the next round
+            now.forEach(this::returnFrames); // Frames that this task resends may be returned in the next pass.
             afterReturn.run();
             afterReturn = () -> {};
         }

@@ -25,8 +25,8 @@ final class OutgoingFrames {
     private static final int MAX_CHECKS_WITHOUT_ACK = 4;
 
     /**
-     * Acknowledged frames are retained at most this long, because earlier releases never report that they passed them
-     * on.
+     * Acknowledged frames are retained at most this long, because earlier releases never send the
+     * {@linkplain FrameHeader#PASSED second acknowledgement} that releases them.
      */
     private static final long MAX_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -58,8 +58,8 @@ final class OutgoingFrames {
     private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * Acknowledged frames, retained until the receiver has replicated them to its standby. That never happens while
-     * those two nodes are partitioned.
+     * Acknowledged frames. They are retained until the receiver has replicated them to its standby, which cannot happen
+     * while those two nodes are partitioned.
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 
@@ -126,8 +126,8 @@ final class OutgoingFrames {
     }
 
     /**
-     * Sends a frame. If there is no link, the frame is queued with {@code keep}; otherwise the call returns false and
-     * has no effect.
+     * Sends a frame. If there is no link, the frame is queued if {@code keep} is true; otherwise the call returns false
+     * and has no effect.
      */
     boolean send(Sent sent, boolean keep) {
         boolean inTurn = written == unacknowledged.size();
@@ -181,7 +181,10 @@ final class OutgoingFrames {
         urgent.add(new Urgent(next() - 1, task));
     }
 
-    /** Releases the frames up to {@code count}, which now survive the loss of the receiver. */
+    /**
+     * Handles a {@linkplain FrameHeader#PASSED second acknowledgement} by releasing the frames up to {@code count}.
+     * Their effects now survive the loss of the receiver.
+     */
     void passed(long count) {
         while (!acked.isEmpty() && acknowledged - acked.size() < count) {
             forgetOldest();
@@ -198,7 +201,10 @@ final class OutgoingFrames {
         }
     }
 
-    /** Called periodically while frames are retained. {@code open} is true if the link is writable. */
+    /**
+     * Retransmits frames that appear to be lost and drops expired ones. Call it periodically while frames are retained.
+     * {@code open} is true if the link is writable.
+     */
     void check(boolean open, long now) {
         while (!acked.isEmpty()
                 && (ackedBytes > MAX_UNACKNOWLEDGED_BYTES

@@ -43,14 +43,14 @@ public final class TransportBus implements NodeBus {
     private static final String ACK_SUBJECT = "bus-taken";
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(5);
     /**
-     * Number of checks whether a lost node's connections have drained. They take one second, or longer on a paused
-     * host, which does not read its input either.
+     * How many times to check whether all input from a lost node has been read. The checks take one second in total, or
+     * longer if this host is paused and therefore reads no input.
      */
     private static final int MAX_DRAIN_CHECKS = 200;
 
     /**
-     * Number of checks for a node that has already been silent for that second. Its connections stay open but carry
-     * nothing.
+     * Like {@link #MAX_DRAIN_CHECKS}, for a node that has already been silent for a second. Its connections stay open
+     * but carry nothing.
      */
     private static final int MIN_DRAIN_CHECKS = 20;
 
@@ -271,7 +271,10 @@ public final class TransportBus implements NodeBus {
         returnHandler = to;
     }
 
-    /** Called when a node's epoch begins or ends, to return its frames now instead of at the next periodic check. */
+    /**
+     * Returns the frames of ended epochs to their senders without waiting for the next periodic check. Call it when a
+     * node's epoch begins or ends.
+     */
     public void checkEpochs() {
         for (LoopSender sender : lanes.values()) {
             pendingChecks.incrementAndGet();
@@ -409,9 +412,10 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Returns the frames that a previous process of this node saved, once this node serves.
+     * Loads the frames that this node saved when it last stopped. They are returned to the sender once this node serves
+     * clients.
      *
-     * @param files a serial executor
+     * @param files a serial executor for file I/O
      */
     public void resume(HeldFrameStore held, Executor files) {
         files.execute(() -> {

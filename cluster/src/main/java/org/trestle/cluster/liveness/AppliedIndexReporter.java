@@ -17,7 +17,10 @@ import org.trestle.cluster.transport.PeerTransport;
 final class AppliedIndexReporter {
     private static final String APPLIED = "applied";
     private static final String WANTED = "wanted";
-    /** The requested index of a member that has never asked. */
+    /**
+     * The index that a member is assumed to wait for if it has never sent a request. Such a member receives every
+     * report.
+     */
     private static final long EVERYTHING = Long.MAX_VALUE;
 
     private final PeerTransport transport;
@@ -28,7 +31,7 @@ final class AppliedIndexReporter {
     private volatile boolean hasPendingReports = true;
 
     /**
-     * A member's request within one of its epochs.
+     * A member's request for reports, which is valid in one of its epochs.
      *
      * @param wanted the highest index that it has asked for, or {@link #EVERYTHING}
      * @param reported the last applied index reported to it
@@ -74,14 +77,14 @@ final class AppliedIndexReporter {
     }
 
     private void wanted(NodeId from, long index) {
-        hasPendingReports = true; // must be set before the applied index is read
+        hasPendingReports = true; // Set this flag before reading the applied index.
         Interest known = interest(from);
         long now = applied.getAsLong();
         long before = known == null || known.wanted() == EVERYTHING ? index : known.wanted();
         interests.put(from, new Interest(members.epoch(from), Math.max(before, index), now));
         if (now >= index) {
-            transport.send(
-                    from, APPLIED, body(now)); // even if already reported, because that message may have been lost
+            // Send it even if it was reported before, because that message may have been lost.
+            transport.send(from, APPLIED, body(now));
         }
     }
 

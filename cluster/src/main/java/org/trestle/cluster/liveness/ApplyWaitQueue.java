@@ -78,7 +78,10 @@ final class ApplyWaitQueue {
         return waiters.isEmpty();
     }
 
-    /** Called when a member has applied more entries or has become unreachable. */
+    /**
+     * Completes the waiters whose entries all members have applied. Call it when a member has applied more entries or
+     * has become unreachable.
+     */
     void check() {
         if (!waiters.isEmpty() && checking.compareAndSet(false, true)) {
             notifier.execute(this::completeReady);

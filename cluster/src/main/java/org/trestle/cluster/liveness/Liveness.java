@@ -165,7 +165,7 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
             pings.round(pingInterval);
-            reportApplied(); // a new member may have joined that has not asked for reports yet
+            reportApplied(); // A member that has just joined has not asked for reports yet.
             round = now + pingInterval.toNanos();
         }
         evaluate();
@@ -201,7 +201,10 @@ public final class Liveness implements AutoCloseable {
         }
     }
 
-    /** Ignores a ping response unless this node is not serving or a caller waits, because each task wakes the node. */
+    /**
+     * Handles a ping response. It schedules a task only if this node is not serving or a caller is waiting, because
+     * each task wakes a thread.
+     */
     private void answered() {
         if (!serving || !waiting.isEmpty()) {
             loop.execute(this::reevaluate);
@@ -243,7 +246,7 @@ public final class Liveness implements AutoCloseable {
         LogStatus status = log.status();
         long now = timers.nanos();
         if (alone(status)) {
-            lastQuorum = now; // no other node can have declared it lost
+            lastQuorum = now; // No other node exists that could declare this one lost.
         }
         // After a gap (the process was paused, or quorum was lost), this node may have been declared lost in an entry
         // that it has not received yet. It must start a new epoch before it serves again.
@@ -258,7 +261,7 @@ public final class Liveness implements AutoCloseable {
             }
             ownEpoch = NONE;
             gaps++;
-            leading = false; // its own gap must not count as silence of the others
+            leading = false; // This node's own gap must not count as silence of the others.
             serve(false);
         }
         if (isPaused(now)) {
@@ -410,8 +413,9 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Also waits for {@code owner}, from which the entry takes a claim. Even if it is unreachable, it may act on the
-     * claim until it has applied the entry, is declared lost, or its lease expires.
+     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for {@code owner}, the node that held the JID or
+     * component that the entry reassigns. Even if that node is unreachable, it may act as the owner until it has
+     * applied the entry, is declared lost, or its lease expires.
      */
     public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         return waiting.await(index, owner, lease.lease().plus(lease.margin()));
@@ -457,7 +461,8 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Returns whether, within the last lease, this process was paused for longer than a leader can afford. Thread-safe.
+     * Returns whether, within the last lease time, this process was paused for long enough to lose leadership.
+     * Thread-safe.
      */
     public boolean wasPaused() {
         long now = timers.nanos();

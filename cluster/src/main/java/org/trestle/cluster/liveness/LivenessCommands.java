@@ -9,6 +9,6 @@ public interface LivenessCommands {
     /** Announces a new epoch of this node; completes with its number once applied here. */
     CompletionStage<Long> announce();
 
-    /** Declares that epoch of another node lost. */
+    /** Declares that another node was lost in {@code epoch}. */
     CompletionStage<Void> declareLost(NodeId node, long epoch);
 }

@@ -37,8 +37,11 @@ final class MemberPinger {
     /**
      * An immutable record of what is known about one member.
      *
+     * @param answered when it last answered, or 0
      * @param gone when its process was found to have exited, or 0
      * @param left the epoch whose end the member itself has announced
+     * @param applied its applied index
+     * @param asking whether a ping to it is in flight
      */
     private record Seen(long answered, long gone, long left, long applied, boolean asking) {
         static final Seen NOTHING = new Seen(0, 0, 0, 0, false);
@@ -119,7 +122,10 @@ final class MemberPinger {
         }
     }
 
-    /** A member that exchanged a ping with this node in one round is skipped in the next. */
+    /**
+     * Returns whether this node exchanged a ping with the member in the previous round, so that the member can be
+     * skipped in this one.
+     */
     private boolean isFresh(NodeId member, Duration pause) {
         long heard = transport.lastHeard(member);
         return heard != 0 && timers.nanos() - heard < pause.toNanos() * 3 / 2;
@@ -167,7 +173,7 @@ final class MemberPinger {
     }
 
     /**
-     * Announces that this node has stopped serving in that epoch, so that the others need not wait for its lease to
+     * Announces that this node has stopped serving in {@code epoch}, so that the others need not wait for its lease to
      * expire.
      */
     void leave(long epoch) {

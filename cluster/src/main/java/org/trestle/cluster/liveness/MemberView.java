@@ -17,6 +17,8 @@ public interface MemberView {
         return false;
     }
 
-    /** Whether that epoch is over: the node was declared lost, removed, or announced a newer epoch. */
+    /**
+     * Returns whether the epoch has ended because the node was declared lost, was removed, or announced a newer epoch.
+     */
     boolean ended(NodeId node, long epoch);
 }

@@ -80,14 +80,14 @@ public final class AdmissionProtocol {
 
         @Override
         public String toString() {
-            return "Proven[" + body.length + " bytes]";
+            return "SignedRequest[" + body.length + " bytes]";
         }
     }
 
     /** A member as it is described to the joining node. */
     public record Member(NodeId id, String name, NodeAddress cluster, NodeAddress client) {}
 
-    /** The outcome. */
+    /** The outcome of an admission request. */
     public enum Verdict {
         ADMITTED,
         /** The request cannot be granted now, but a retry may succeed. */

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The rows that a node would lose by joining, by table. The description counts all rows and names the first few. Not
- * thread-safe.
+ * The rows that a node would lose by joining a cluster, by table. Its description for the operator counts all rows and
+ * names the first few. Not thread-safe.
  */
 final class DataLoss {
     private static final int MAX_NAMED_KEYS = 5;

@@ -17,7 +17,10 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.log.LogEngine;
 
-/** The second half of joining, from the directory swap until the node is a voter, and the rollback of that half. */
+/**
+ * The second half of joining a cluster, from replacing the node's cluster directory until the node is a voter. This
+ * class can also roll that half back.
+ */
 final class JoinCompletion {
     /** The logger keeps the name that operators know from existing logs. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Arrival");
@@ -42,7 +45,7 @@ final class JoinCompletion {
         this.directories = new MembershipDirectories(host.data());
     }
 
-    /** Runs the remaining steps after the journal has recorded {@value JoinProcedure#SWAPPED}. */
+    /** Runs the steps that remain after the {@link MembershipJournal} has recorded {@value JoinProcedure#SWAPPED}. */
     CompletionStage<Void> finish(Consumer<String> progress) {
         host.notice("this node is joining a cluster and does not vote yet. If this persists, run the "
                 + "same \"xmpp cluster join\" again, or cancel the join with \"xmpp cluster remove\".");

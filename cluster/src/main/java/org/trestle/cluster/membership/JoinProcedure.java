@@ -189,7 +189,7 @@ final class JoinProcedure {
                 "join: compare",
                 "comparing this node's data with the cluster's",
                 () -> arguments.expelled()
-                        ? CompletableFuture.completedFuture(null) // its data is only an old copy of the cluster's data
+                        ? CompletableFuture.completedFuture(null) // Its data is only an old copy.
                         : compare(arguments));
         steps.then(
                 "join: hello",

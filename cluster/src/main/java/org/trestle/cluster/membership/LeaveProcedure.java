@@ -67,8 +67,8 @@ final class LeaveProcedure {
             boolean force, boolean resumed, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {}
 
     /**
-     * Returns the options for resuming a leave that began before a restart and that the others have not confirmed. The
-     * node has refused connections since then.
+     * Returns the options for resuming a departure from the cluster that began before a restart and that the other
+     * members have not confirmed. The node has refused connections since the departure began.
      */
     LeaveOptions resumeOptions(MembershipJournal.Entry unfinished, Consumer<String> progress) {
         return new LeaveOptions(unfinished.facts().containsKey(FORCED), true, LeaveProcedure::nothing, progress);
@@ -106,8 +106,8 @@ final class LeaveProcedure {
                     + "cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
-        // The node crashed after saving the copy. The others may have removed it since then, so its log alone is no
-        // longer reliable.
+        // If the node crashed after saving its copy of the tables, the others may have removed it since then. Its log
+        // is then no longer reliable, so the saved copy is used.
         boolean kept = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
@@ -190,7 +190,10 @@ final class LeaveProcedure {
         return leaveNotice.send(order);
     }
 
-    /** Runs the steps from the others' confirmation to the start of the new membership. */
+    /**
+     * Runs the steps between the other members' confirmation of the removal and this node's restart as a stand-alone
+     * node.
+     */
     CompletionStage<Void> restart(Consumer<String> progress) {
         return new StepRunner(host.files(), crashes, progress)
                 .then("leave: stop", "dropping the cluster's data", host::stop)
@@ -209,19 +212,22 @@ final class LeaveProcedure {
     }
 
     /**
-     * Creates the new membership and swaps the directories. This needs nothing to be open, so it can also run at
-     * startup.
+     * Creates a stand-alone identity and makes its directory the current one. This needs no open log, so it can also
+     * run at startup.
      */
     static void exchange(MembershipDirectories directories, Instant now, SecureRandom random, CrashPoint crashes)
             throws IOException {
         if (Files.exists(directories.left) && Files.exists(directories.current)) {
-            return; // both renames are done
+            return; // An earlier attempt has completed both renames.
         }
         MembershipDirectories.bootstrap(directories.next, now, random);
         directories.swap(directories.left, crashes);
     }
 
-    /** Runs the remaining steps after the new membership has started. */
+    /**
+     * Runs the steps that remain after the node has restarted as a stand-alone node, including the import of the saved
+     * tables.
+     */
     CompletionStage<Void> restoreTables(Consumer<String> progress) {
         return new StepRunner(host.files(), crashes, progress)
                 .then("leave: serve", "", () -> host.awaitServing(SERVING_TIMEOUT))
@@ -243,7 +249,7 @@ final class LeaveProcedure {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Returns whether the journal entry belongs to an unfinished leave. */
+    /** Returns whether the journal entry belongs to an unfinished departure from the cluster. */
     static boolean isLeaving(MembershipJournal.@Nullable Entry entry) {
         return entry != null && entry.kind() == MembershipJournal.Kind.LEAVE;
     }

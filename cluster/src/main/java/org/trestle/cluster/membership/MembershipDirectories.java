@@ -11,8 +11,9 @@ import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.NodeIdentity;
 
 /**
- * The directories of a node's memberships: the current one, the one being prepared, and the one being discarded. A swap
- * consists of two renames. After a crash between them, the set of existing directories shows how far the swap got.
+ * The directories of a node's memberships: the current one, the one being prepared, and the one being discarded. A
+ * membership is the node's ID, key, log and member list in one cluster. Switching to another takes two renames. After a
+ * crash between them, the set of existing directories shows how far the switch got.
  */
 public final class MembershipDirectories {
     private static final String FOUNDER = "founder.pem";
@@ -52,8 +53,8 @@ public final class MembershipDirectories {
     }
 
     /**
-     * Returns whether the current membership was bootstrapped here and its CA is not yet known to be in the log. Only
-     * then may a missing log be treated as a new log.
+     * Returns whether this node created the current cluster and its CA is not yet known to be in the log. Only then may
+     * a missing log be treated as a new log.
      */
     public boolean isBootstrapping() {
         return Files.exists(current.resolve(FOUNDER));

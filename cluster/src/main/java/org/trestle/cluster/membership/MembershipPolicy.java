@@ -9,8 +9,8 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * Decides whether a membership change is allowed and words the refusals. The methods are pure functions of one node's
- * view of the members, and return null if the change is allowed.
+ * Decides whether a membership change is allowed. The methods are pure functions of one node's view of the members, and
+ * return the error message, or null if the change is allowed.
  */
 public final class MembershipPolicy {
 
@@ -94,7 +94,7 @@ public final class MembershipPolicy {
         return null;
     }
 
-    /** The member of that id, or null. */
+    /** Returns the member with this ID, or null. */
     public static @Nullable Peer find(List<Peer> peers, NodeId node) {
         for (Peer peer : peers) {
             if (peer.id().equals(node)) {

@@ -242,7 +242,7 @@ public final class MembershipRequestHandler {
         if (proofError != null) {
             return StepRunner.refuse(proofError);
         }
-        // Run off the thread that applies the log, because a request may cover a whole table.
+        // Do not use the thread that applies the log, because a request may cover a whole table.
         return host.tables()
                 .barrier()
                 .thenApplyAsync(

@@ -153,8 +153,8 @@ public final class TableDiffProtocol {
     }
 
     /**
-     * Returns the ranges that differ. A range's start is derived from the previous range, so the first range of a
-     * request may be a false positive.
+     * Returns the ranges that differ. The start of a range is derived from the previous range, so the first range of a
+     * request may be reported although it is equal.
      */
     private static List<String> different(DiffRequest request, List<Row> rows) {
         List<String> different = new ArrayList<>();

@@ -12,7 +12,10 @@ import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 
-/** The cluster listeners, which outlive the node's memberships. A new listener first receives the current state. */
+/**
+ * The cluster listeners, which stay registered when the node joins or leaves a cluster. A new listener first receives
+ * the current state.
+ */
 final class ClusterListeners implements ClusterListener {
     private final List<ClusterListener> all = new CopyOnWriteArrayList<>();
     private final Map<NodeId, Running> running = new ConcurrentHashMap<>();

@@ -311,7 +311,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     /**
      * Sets the supplier of this node's service certificate ({@code xmpp certs}), which is queried at each use. As in
-     * the older product, a trust bundle of such certificates lets nodes join without a token.
+     * Cisco Meeting Server, a trust bundle of such certificates lets nodes join without a token.
      */
     public void services(Supplier<@Nullable TlsCredential> certificate) {
         host.services(certificate);

@@ -10,7 +10,10 @@ import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
-/** Delegates to the bus of the node's current membership. Between two memberships, all nodes are unreachable. */
+/**
+ * Delegates to the bus of the cluster to which the node currently belongs. While the node switches clusters, all other
+ * nodes are unreachable.
+ */
 final class DelegatingBus implements NodeBus {
     private volatile @Nullable NodeBus current;
     private volatile @Nullable BiConsumer<NodeId, ByteBuf> receiver;

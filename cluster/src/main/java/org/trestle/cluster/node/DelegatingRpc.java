@@ -12,9 +12,12 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Sends RPCs over the transport of the node's current membership. Between two memberships, all calls fail. */
+/**
+ * Sends RPCs over the transport of the cluster to which the node currently belongs. While the node switches clusters,
+ * all calls fail.
+ */
 final class DelegatingRpc implements NodeRpc {
-    /** Separates the subjects of the rest of the node from the cluster's internal subjects. */
+    /** Keeps the RPC subjects that other modules register distinct from the cluster's internal subjects. */
     private static final String PREFIX = "node-";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

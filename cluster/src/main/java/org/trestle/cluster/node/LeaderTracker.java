@@ -44,7 +44,7 @@ final class LeaderTracker {
         NodeId former = before.leader();
         boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
         if (same) {
-            left = 0; // the same leader was only in doubt for a moment
+            left = 0; // The leader is unchanged; it was only unknown for a moment.
             return;
         }
         if (former != null && left == 0) {

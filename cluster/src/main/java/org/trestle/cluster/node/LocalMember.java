@@ -144,7 +144,7 @@ final class LocalMember {
         refresh();
     }
 
-    /** Opens the membership stored in the current directory. */
+    /** Opens the identity and the log in the node's current cluster directory. */
     static CompletionStage<LocalMember> open(
             NodeComponents parts, MembershipRequestHandler requests, LogEngine.Start how) {
         MembershipDirectories places = parts.places();
@@ -187,7 +187,10 @@ final class LocalMember {
                 });
     }
 
-    /** Runs after every applied batch, so it must be cheap if the members have not changed. */
+    /**
+     * Handles a change of the log's status. It runs after every applied batch, so it must be cheap if the members have
+     * not changed.
+     */
     private void changed(LogStatus status) {
         leaders.update(status, liveness::sinceHeard);
         alarm.check();
@@ -223,12 +226,12 @@ final class LocalMember {
 
     private void file(List<AdmissionProtocol.Member> contacts) {
         if (closed) {
-            return; // the directory may belong to another membership by now
+            return; // The node may have switched clusters, and the directory with it.
         }
         try {
             MemberListFile.write(parts.places().current, contacts);
         } catch (IOException failure) {
-            LOG.warn("the list of members was not written, the old one stays: {}", failure.getMessage());
+            LOG.warn("cannot write the member list file; the previous list remains in use: {}", failure.getMessage());
         }
     }
 
@@ -265,7 +268,7 @@ final class LocalMember {
         return known != null && !known.equals(now);
     }
 
-    /** Whether this membership began by joining. */
+    /** Returns whether this node joined its current cluster, as opposed to creating it. */
     boolean joining() {
         return joining;
     }

@@ -23,7 +23,7 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
     public void lost(MemberRecord member, long index) {
         NodeId node = member.id();
         long epoch = state.epochs().epoch(node);
-        if (!node.equals(self)) { // this node reports its own fencing, with a more precise reason
+        if (!node.equals(self)) { // This node reports its own fencing, with a more precise reason.
             listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
         }
     }

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** The log of a node between two memberships. It rejects every command. */
+/** The placeholder log of a node that is switching clusters. It rejects every command. */
 final class NoLog implements ReplicatedLog {
     static final NoLog INSTANCE = new NoLog();
 

@@ -31,7 +31,10 @@ final class NodeAnnouncer implements LivenessCommands {
 
     private volatile String rejection = "";
 
-    /** {@code memory} supplies the change to commit before this node counts as up, or null if there is none. */
+    /**
+     * @param memory supplies the change that records this node's memory limit, which is committed before the node
+     *     counts as up; supplies null if the limit is already recorded
+     */
     NodeAnnouncer(
             NodeCommands nodes,
             Tables tables,

@@ -13,7 +13,7 @@ import org.trestle.cluster.state.StateTables;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The components that outlive a node's individual memberships.
+ * The components that a node keeps when it joins or leaves a cluster.
  *
  * @param loop the serial executor for decisions about this node
  * @param files the serial executor for file I/O

@@ -45,8 +45,8 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
- * The node as seen by the membership procedures. It holds one membership at a time, and the components that outlive
- * memberships.
+ * The local node as the join and leave procedures see it. It holds the {@link LocalMember} for the current cluster, and
+ * the components that it keeps when it switches clusters.
  */
 final class NodeHost implements MembershipHost {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -308,7 +308,10 @@ final class NodeHost implements MembershipHost {
         return sent.handle((heard, failure) -> null);
     }
 
-    /** Deletes this node's provisional address rows. Once it serves, its announcement in the log has the addresses. */
+    /**
+     * Deletes the temporary rows that published this node's address while it joined or moved. Once the node serves, its
+     * announcement in the log contains the addresses.
+     */
     void settled() {
         Change done = MembershipRows.settled(tables(), self());
         if (!done.ops().isEmpty()) {

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * Tracks whether this node serves, across all its memberships. Listeners receive each change once, in order, on one
- * loop.
+ * Tracks whether this node serves clients, also while it switches clusters. Listeners receive each change once, in
+ * order, on one event loop.
  */
 final class ServingState {
     private final Executor loop;
@@ -23,7 +23,7 @@ final class ServingState {
         return serving;
     }
 
-    /** Must be called on the loop. */
+    /** Updates the state and notifies the listeners. Must be called on the listeners' event loop. */
     void set(boolean may) {
         if (may != serving) {
             serving = may;

@@ -16,7 +16,7 @@ final class StateAlarm {
         this.state = state;
     }
 
-    /** Called after every applied batch. */
+    /** Logs a change of the alarm state. Call it after every applied batch. */
     void check() {
         StateUsage use = state.get();
         if (use.alarm() == raised) {

@@ -22,7 +22,7 @@ interface TransportFactory extends AutoCloseable {
 
     /** Handles the requests of joining nodes. */
     interface JoinHandler {
-        /** Returns the subjects that joining nodes may use. */
+        /** Returns the RPC subjects that joining nodes may use. */
         List<String> subjects();
 
         /** Returns whether joining nodes are expected and therefore admitted. Called for each connection. */
@@ -40,7 +40,7 @@ interface TransportFactory extends AutoCloseable {
         CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted);
     }
 
-    /** Listens; fails with a message that names the address when that is not possible. */
+    /** Starts listening on the cluster port. If that fails, the error message names the address. */
     CompletionStage<Link> listen(TransportIdentity identity, InetSocketAddress bind, JoinHandler reception);
 
     /** Returns the client with which this node sends requests while it is joining. */

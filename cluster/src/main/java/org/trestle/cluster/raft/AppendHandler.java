@@ -59,7 +59,7 @@ final class AppendHandler {
         }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
-                readers.refresh(); // must precede the apply, which is a later task on this thread
+                readers.refresh(); // The apply task, which runs later on this thread, must not read stale entries.
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
                 clock.heardLeader(timers.nanos(), quorumAge);
@@ -93,7 +93,7 @@ final class AppendHandler {
         apply();
     }
 
-    /** Advances the sync mark to the commit index. Committed entries have always been flushed. */
+    /** Advances the {@link SyncMark} to the commit index. Committed entries have always been flushed. */
     void markCommitted() {
         long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
         if (committed > synced.mark()) {

@@ -45,8 +45,8 @@ final class ApplyThrottle extends RaftServiceManager {
         Object idle = place.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
-        reader.set(idle, null); // releases its buffer
-        // It checks every ten seconds whether to take a snapshot, unless one appears to be in progress.
+        reader.set(idle, null); // This releases the buffer.
+        // The unused manager checks every ten seconds whether to take a snapshot, unless one appears to be in progress.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext machine =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
@@ -77,8 +77,8 @@ final class ApplyThrottle extends RaftServiceManager {
     }
 
     private void enqueueMore() {
-        behind = enqueuedIndex
-                < targetIndex; // set before reading the count, so that the thread that lowers the count calls again
+        // Set this flag before reading the count, so that the thread that lowers the count calls this method again.
+        behind = enqueuedIndex < targetIndex;
         if (!behind || stepping || inFlight.get() >= MAX_READ_AHEAD_ENTRIES) {
             return;
         }
@@ -89,12 +89,11 @@ final class ApplyThrottle extends RaftServiceManager {
         behind = enqueuedIndex < targetIndex;
         if (behind) {
             stepping = true;
-            raft.getThreadContext()
-                    .execute(
-                            () -> { // runs after these entries have been read
-                                stepping = false;
-                                enqueueMore();
-                            });
+            // This task runs after these entries have been read.
+            raft.getThreadContext().execute(() -> {
+                stepping = false;
+                enqueueMore();
+            });
         }
     }
 

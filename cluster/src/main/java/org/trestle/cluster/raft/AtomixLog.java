@@ -139,7 +139,8 @@ final class AtomixLog implements ReplicatedLog {
         view = new LogView(raft, handler, clock, replica, link, handOver, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
-        // A timeout completes the futures of clients' commands, which is client work.
+        // A timeout completes the futures of clients' commands. Their callbacks must run on a client event loop, not on
+        // a control thread.
         Timers commandTimers = setting.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
         pump = new CommandBatcher(
                 MemberIds.number(setting.self()),
@@ -169,14 +170,15 @@ final class AtomixLog implements ReplicatedLog {
     private void leaderHeard(LeaderLossDetector loss) {
         loss.leaderHeard();
         if (clock.idleDelay() > 0) {
-            upkeep.election()
-                    .onHeartbeat(); // Atomix has just restarted its timer, which ignores the longer idle interval
+            // Atomix has just restarted its timer, which ignores the longer idle interval.
+            upkeep.election().onHeartbeat();
         }
     }
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
         if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
-            raft.getThreadContext().execute(this::flush); // in parallel with the followers, not after their response
+            // Flush while the followers write, instead of after their response.
+            raft.getThreadContext().execute(this::flush);
         }
         return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
                 ? CompletableFuture.failedFuture(

@@ -107,7 +107,7 @@ final class CachingRaftLog extends RaftLog {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // the entry is only read
+        @SuppressWarnings("unchecked") // The cache only reads the entry.
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
             quiet.before(entry);
             flushes.written();

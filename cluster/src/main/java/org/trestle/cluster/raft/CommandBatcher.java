@@ -196,7 +196,7 @@ final class CommandBatcher {
         next = entry.last() + 1;
         ready.submit(entry.encode(), (index, results) -> {
             inFlight = false;
-            // The callers' continuations are client work, which must not run on the Raft thread.
+            // The callers' callbacks may be slow, so they must not run on the Raft thread.
             applyingThread.execute(() -> applied.await(index, () -> complete(batch, results)));
             sendNextBatch();
         });

@@ -70,7 +70,7 @@ final class ElectionBackoff {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(failedElections - 1).toNanos()) {
-            since = now; // this leader would not have survived with the next shorter timeout
+            since = now; // This leader would not have survived with the next shorter timeout.
         } else if (now - since >= STABLE_TIME.toNanos()) {
             failedElections = Math.max(0, failedElections - 1);
             stable = failedElections == 0;

@@ -47,7 +47,7 @@ final class HeartbeatScheduler {
         if (!(raft.getRaftRole() instanceof LeaderRole role)) {
             leader = null;
         } else if (leader != role) {
-            call(cancel, role); // Atomix's own heartbeat timer
+            call(cancel, role); // Cancel Atomix's own heartbeat timer.
             quiet.lead();
             leader = role;
             beat(role);

@@ -29,8 +29,8 @@ final class LightweightHeartbeats {
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
     /**
-     * The idle interval is used only after this many election timeouts without problems, because late pre-vote
-     * responses restart Atomix's timers.
+     * The longer heartbeat interval for an idle cluster is used only after this many election timeouts without
+     * problems, because late pre-vote responses restart Atomix's timers.
      */
     private static final int STABLE_TIMEOUTS = 10;
     /** The last field of a response. It signals that this member honors the idle interval that the leader announces. */
@@ -46,7 +46,7 @@ final class LightweightHeartbeats {
     private final long intervalNanos;
     /** For each member, the send time of the latest lightweight heartbeat that it has answered. */
     private final Map<NodeId, Long> answers = new ConcurrentHashMap<>();
-    /** The members that honor the idle interval. */
+    /** The members that support the longer heartbeat interval for an idle cluster. */
     private final Set<NodeId> idleCapable = ConcurrentHashMap.newKeySet();
 
     private final BooleanSupplier idle;
@@ -54,9 +54,14 @@ final class LightweightHeartbeats {
     private final long stableNanos;
     /** The last time that a client was connected or a member was not responding normally. */
     private volatile long lastActive;
-    /** The extra delay that preceded this round, in nanoseconds. */
+    /**
+     * The delay that was added to the heartbeat interval before this round because the cluster is idle, in nanoseconds.
+     */
     private long before;
-    /** The extra delay before the next round, in nanoseconds. */
+    /**
+     * The delay that is added to the heartbeat interval before the next round because the cluster is idle, in
+     * nanoseconds.
+     */
     private long next;
 
     private int beats;
@@ -103,7 +108,7 @@ final class LightweightHeartbeats {
                 heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
-            } // otherwise the sender falls back to a full heartbeat, whose response tells it why
+            } // Without an answer, the sender falls back to a full heartbeat, whose response gives the reason.
         });
         transport.onMessage(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {

@@ -47,7 +47,7 @@ final class LogFlusher {
             }
             written = false;
         } catch (IOException | StorageException failure) {
-            LOG.error("The disk fails: the log in {} cannot be written; this node stops", journal.directory(), failure);
+            LOG.error("Disk failure: the log in {} cannot be written; this node stops", journal.directory(), failure);
             halt.halt("the log cannot be written: " + failure);
             throw new StorageException(failure);
         }

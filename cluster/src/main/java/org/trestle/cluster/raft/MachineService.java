@@ -38,7 +38,7 @@ final class MachineService implements PrimitiveService {
 
     @Override
     public void backup(BackupOutput output) {
-        replica.capture(); // SnapshotOnDisk appends it to Atomix's own data
+        replica.capture(); // SnapshotOnDisk appends the captured state to Atomix's own data.
     }
 
     @Override
@@ -51,7 +51,7 @@ final class MachineService implements PrimitiveService {
 
             @Override
             public int read(byte[] bytes, int offset, int length) {
-                input.read(bytes, offset, length); // CheckedBody never reads beyond the end
+                input.read(bytes, offset, length); // SnapshotBody never reads beyond the end.
                 return length;
             }
         });

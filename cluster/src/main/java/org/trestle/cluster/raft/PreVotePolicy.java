@@ -37,7 +37,10 @@ final class PreVotePolicy {
 
     private final Predicate<MemberId> abandoned;
 
-    /** Until this time, candidates with a later turn wait for the election that this node has started. */
+    /**
+     * Followers start elections in a fixed order. Until this time, candidates later in that order must wait for the
+     * election that this node has started.
+     */
     private long candidacyUntil;
 
     PreVotePolicy(
@@ -56,7 +59,10 @@ final class PreVotePolicy {
         this.candidacyUntil = timers.nanos();
     }
 
-    /** Notes that this node starts an election in its {@linkplain LeaderLossDetector turn}. */
+    /**
+     * Records that this node starts an election at its position in the {@linkplain LeaderLossDetector order of the
+     * followers}.
+     */
     void beginCandidacy() {
         candidacyUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
     }
@@ -85,9 +91,9 @@ final class PreVotePolicy {
     }
 
     /**
-     * Returns whether the candidate has a later turn but started its pre-vote before it received this node's, as
-     * happens on a busy host. If they granted each other's pre-votes, they would split the vote. A candidate with a
-     * longer log is not delayed, because it would not vote for this node.
+     * Returns whether the candidate comes after this node in the order in which followers start elections, but began
+     * its pre-vote before it received this node's, as happens on a busy host. If both granted each other's pre-votes,
+     * they would split the vote. A candidate with a longer log is not delayed, because it would not vote for this node.
      */
     private boolean hasLaterTurn(PollRequest request) {
         Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
@@ -122,7 +128,7 @@ final class PreVotePolicy {
     }
 
     private CompletableFuture<PollResponse> delegatePreVote(PollRequest request) {
-        clock.giveUpLeader(); // so that the vote that follows is not refused
+        clock.giveUpLeader(); // Otherwise the vote that follows would be refused.
         return raft.getRaftRole().onPoll(request);
     }
 

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class QuorumClock {
     /**
-     * The lag, in election timeouts, at which followers give up a leader. One timeout later the leader steps down by
-     * itself, but its followers may learn that much later.
+     * The lag, in election timeouts, at which followers treat a leader as lost. One timeout later the leader steps down
+     * by itself, but its followers may learn that much later.
      */
     private static final int MAX_LAG_TIMEOUTS = 3;
 
@@ -30,7 +30,7 @@ final class QuorumClock {
     private final AtomicLong lastQuorumContact = new AtomicLong();
     private volatile long started;
     private volatile boolean leading;
-    /** The last time in this leadership at which this node was the only voter and thus a quorum by itself. */
+    /** The last time since this node became leader at which it was the only voter, and thus a quorum by itself. */
     private volatile long alone;
 
     /** Records that {@code member} answered a request that this leader sent at {@code sent}. */
@@ -72,7 +72,7 @@ final class QuorumClock {
 
     /**
      * Returns the nanoseconds since the leader was heard, or since its announced idle delay ended. Returns the maximum
-     * value if the leader was never heard or has been given up.
+     * value if the leader was never heard or is considered lost.
      */
     long leaderSilence(long now) {
         return everHeard ? Math.min(now - leaderHeard, now - idleUntil) : Long.MAX_VALUE;
@@ -124,7 +124,7 @@ final class QuorumClock {
                 heard.add(acks.getOrDefault(member.memberId(), started) - now);
             }
         }
-        int needed = (heard.size() + 1) / 2; // in addition to this node
+        int needed = (heard.size() + 1) / 2; // The number of voters that a quorum needs besides this node.
         if (needed == 0) {
             alone = now;
             return now;

@@ -65,8 +65,8 @@ final class RaftHandler {
     }
 
     /**
-     * Called on the Raft thread when this node becomes leader. It serves once it has applied the entries already in its
-     * log.
+     * Called on the Raft thread when this node becomes leader. The new leader accepts commands once it has applied the
+     * entries already in its log.
      */
     void becameLeader() {
         settledAt = raft.getLogWriter().getLastIndex();
@@ -84,7 +84,7 @@ final class RaftHandler {
             try {
                 CompletableFuture<?> admitted = admit(from, message);
                 if (message.message() instanceof CommandRequest) {
-                    // The command is committed by now. Advance the sync mark before responding.
+                    // The command is committed by now. Advance the SyncMark before responding.
                     admitted.whenCompleteAsync(
                             (response, error) -> {
                                 parts.appends.markCommitted();
@@ -96,7 +96,7 @@ final class RaftHandler {
                 }
             } catch (StorageException failure) {
                 LOG.error(
-                        "The disk fails: the log in {} cannot be written; this node stops",
+                        "Disk failure: the log in {} cannot be written; this node stops",
                         raft.getStorage().directory(),
                         failure);
                 parts.halt.halt("the log cannot be written: " + failure);

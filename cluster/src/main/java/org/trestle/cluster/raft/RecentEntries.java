@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 final class RecentEntries {
     private static final int BYTES = 1 << 20;
 
-    /** Also limits the count, because a cached keep-alive uses five times its encoded size. */
+    /**
+     * The maximum number of cached entries. A limit in bytes is not enough, because a cached keep-alive uses five times
+     * its encoded size.
+     */
     static final int ENTRIES = 1024;
 
     private final ArrayDeque<Indexed<RaftLogEntry>> entries = new ArrayDeque<>();

@@ -119,7 +119,8 @@ final class ReplicatedMachine {
     }
 
     /**
-     * Captures the current state for {@link #captured}, because Atomix requests the state and the file within one call.
+     * Captures the current state and stores it for {@link #captured}. Atomix requests the state and then the snapshot
+     * file within one call on the same thread.
      */
     void capture() {
         try {

@@ -27,9 +27,10 @@ final class SegmentScan {
 
     final Path file;
     final long first;
-    /** The offset after the last intact record, and whether only zeros follow it. */
+    /** The offset after the last intact record. */
     final int end;
 
+    /** Whether only zeros follow the last intact record. */
     final boolean clean;
     /** The first offset after {@link #end} at which an intact record follows, or -1 if there is none. */
     final int resumesAt;

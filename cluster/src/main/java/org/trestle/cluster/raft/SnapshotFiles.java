@@ -80,9 +80,8 @@ final class SnapshotFiles extends SnapshotStore {
                                 writing.run();
                                 done.complete(null);
                             } catch (ClosedChannelException closed) {
-                                done.completeExceptionally(
-                                        closed); // closed together with the log; the partial file is deleted at the
-                                // next start
+                                // The log was closed meanwhile. The partial file is deleted at the next start.
+                                done.completeExceptionally(closed);
                             } catch (IOException | RuntimeException failure) {
                                 done.completeExceptionally(replica.haltOnWriteFailure(failure));
                             }

@@ -66,7 +66,7 @@ final class SnapshotScan {
                     file, at.position, "a part of " + length + " bytes where " + (end - at.position) + " are left");
         }
         names(file, at, in);
-        in.skipNBytes(in.readInt()); // the service configuration
+        in.skipNBytes(in.readInt()); // Skip the service configuration.
         names(file, at, in);
         in.skipNBytes(8 + 8);
         for (int sessions = in.readInt(); sessions > 0; sessions--) {

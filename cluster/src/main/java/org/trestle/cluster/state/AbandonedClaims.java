@@ -3,9 +3,15 @@ package org.trestle.cluster.state;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Claims that were reported as failed while their outcome was unknown. They are released if they are applied later. */
+/**
+ * Binds and attaches that were reported to their callers as failed although their outcome was unknown. If the log
+ * applies one of them later, it is undone.
+ */
 final class AbandonedClaims {
-    /** The oldest claims beyond this limit are forgotten. They end when the node starts a new epoch. */
+    /**
+     * The maximum number of tracked sessions; the oldest are forgotten first. Their directory entries are removed when
+     * the node starts a new epoch.
+     */
     static final int MAX_CLAIMS = 10_000;
 
     private final Object guard = new Object();

@@ -8,8 +8,8 @@ import org.trestle.cluster.api.NodeId;
 public interface ApplyBarrier {
 
     /**
-     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for the previous owner of a claim if it is unreachable. Until that
-     * node stops serving, there would be two owners.
+     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for the node that previously owned the JID or
+     * component, even if it is unreachable. Until that node stops serving, there would be two owners.
      */
     default CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         return awaitAppliedEverywhere(index);

@@ -129,12 +129,17 @@ public final class ClusterState implements StateMachine {
         return Reply.of(Reply.Status.DEPOSED, index);
     }
 
-    /** {@code startsNewEpoch} is true if this entry starts the node's next epoch. */
+    /**
+     * Applies the outcome of a node command. {@code startsNewEpoch} is true if this entry starts the node's next epoch.
+     */
     private Reply node(NodeId node, NodeView.Outcome outcome, boolean startsNewEpoch) {
         return node(node, outcome, standbyOf(node), startsNewEpoch);
     }
 
-    /** {@code holder} is the node on which the sessions of the ended epoch wait, or null if they end with it. */
+    /**
+     * Applies the outcome of a node command. {@code holder} is the node on which the sessions of the ended epoch await
+     * resumption, or null if they end.
+     */
     private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
         Runnable ended = outcome.ends()
                 ? sessions.end(node, holder, startsNewEpoch && level() >= Cluster.LEVEL_DURABLE_STANDBY)

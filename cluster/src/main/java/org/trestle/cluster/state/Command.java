@@ -4,8 +4,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * A command in the replicated log. Claims carry the epoch of the node that made them. A claim that was in flight when
- * its node was declared lost is therefore rejected, even if the node is up again.
+ * A command in the replicated log. Commands that claim a JID or a component carry the epoch of the submitting node. A
+ * claim that was in flight when its node was declared lost is therefore rejected, even if the node is up again.
  */
 sealed interface Command {
     record Write(Change change) implements Command {}
@@ -48,8 +48,8 @@ sealed interface Command {
     record NodeUp(MemberRecord member) implements Command {}
 
     /**
-     * Like {@link NodeUp}, from a process that was fenced and still holds its sessions in memory. Unless the node was declared lost,
-     * they wait on the node itself and not on its standby. Requires feature level 5.
+     * Like {@link NodeUp}, from a process that was fenced and still holds its sessions in memory. Unless the node was
+     * declared lost, the sessions await resumption on the node itself and not on its standby. Requires feature level 5.
      */
     record NodeRecovered(MemberRecord member) implements Command {}
 

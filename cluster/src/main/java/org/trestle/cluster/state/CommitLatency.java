@@ -6,7 +6,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.LatencyHistogram;
 
-/** Records how long this node's commands take to be committed and applied, once it is published. Thread-safe. */
+/**
+ * Records how long this node's commands take to be committed and applied. Recording begins when the metric is
+ * registered. Thread-safe.
+ */
 final class CommitLatency {
     private volatile @Nullable Timer histogram;
 

@@ -15,7 +15,10 @@ import org.trestle.cluster.api.Row;
  * without a recorded level has level 1.
  */
 final class FeatureLevel {
-    /** From this level on, sessions can wait on a standby and move between nodes ({@link StandbySelector}). */
+    /**
+     * From this feature level on, sessions can await resumption on a standby and move between nodes
+     * ({@link StandbySelector}).
+     */
     static final int STANDBY = 2;
 
     /** The level of this release. */

@@ -34,7 +34,7 @@ final class Listeners<L> {
         return entries.isEmpty();
     }
 
-    /** Must be called on the apply thread. */
+    /** Calls every listener. Must be called on the apply thread. */
     void notifyEach(Consumer<L> event) {
         for (Entry<L> entry : entries) {
             try {

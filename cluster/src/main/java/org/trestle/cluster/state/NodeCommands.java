@@ -48,8 +48,8 @@ public final class NodeCommands {
     }
 
     /**
-     * Like {@link #up}, for a process that was fenced: its sessions wait on the node itself, unless it was declared lost. All members
-     * must have feature level 5.
+     * Like {@link #up}, for a process that was fenced. Its sessions await resumption on the node itself, unless it was
+     * declared lost. All members must have feature level 5.
      */
     public CompletionStage<Result> recovered(MemberRecord member) {
         return submit(new Command.NodeRecovered(member));

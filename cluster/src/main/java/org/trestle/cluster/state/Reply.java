@@ -22,7 +22,7 @@ record Reply(Status status, long index, String detail) {
         APPLIED(0),
         /** The command had no effect, because the session no longer owns the JID or the node's epoch has ended. */
         NOTHING(1),
-        /** A row was not as expected. */
+        /** A row did not have the expected version. */
         CONFLICT(2),
         /** The claiming node has since been declared lost or has started a new epoch. */
         DEPOSED(3),

@@ -206,9 +206,9 @@ final class SessionView {
     }
 
     /**
-     * Removes the node's bindings and attachments. If there is a standby, the sessions wait there instead. Sessions
-     * that were already waiting on this node end unless {@code keepWaiting} is set, because no other node has their replicas.
-     * The returned task notifies listeners.
+     * Removes the node's bindings and attachments. If there is a standby, the sessions move there and await resumption.
+     * Sessions that already awaited resumption on the node end unless {@code keepWaiting} is set, because no other node
+     * has their replicas. The returned task notifies listeners.
      */
     Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
         List<Binding> left =

@@ -18,7 +18,10 @@ import org.trestle.cluster.api.Row;
  * staging table until one entry applies them all. Readers see the whole change or none of it.
  */
 final class StagedChange {
-    /** The leading dot marks a table whose loss would not matter to an operator. */
+    /**
+     * The name of the staging table. Like all names that begin with a dot, it marks generated data that a joining node
+     * may discard.
+     */
     static final String TABLE = ".staged";
 
     /** Size of one staging row. A piece is split, because the encoding of one large row exceeds the row limit. */

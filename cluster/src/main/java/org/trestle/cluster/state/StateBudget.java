@@ -36,7 +36,8 @@ final class StateBudget {
 
     private static final StateShare[] SHARES = StateShare.values();
 
-    // Bytes by share. Both classifications are kept current, because the feature level can change with any entry.
+    // The bytes used by each kind of content. Tables are classified differently from feature level 5 on, and both
+    // totals are kept current because the level can change with any entry.
     private final Map<StateShare, AtomicLong> heldFromLevel5 = counters();
     private final Map<StateShare, AtomicLong> heldBelowLevel5 = counters();
 
@@ -56,7 +57,7 @@ final class StateBudget {
         return Objects.requireNonNull(counters.get(share));
     }
 
-    /** Must be called after every entry that can change the feature level of the cluster. */
+    /** Sets the feature level of the cluster. Must be called after every entry that can change it. */
     void level(int level) {
         level5 = level >= Cluster.RESOURCE_LIMITS;
     }
@@ -101,7 +102,7 @@ final class StateBudget {
         return Long.toString(bytes).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Returns the reason why a share may not grow by {@code growth} bytes, or null if it may. */
+    /** Returns the reason why a kind of content may not grow by {@code growth} bytes, or null if it may. */
     @Nullable
     String refusal(StateShare share, long growth) {
         if (!limited() || growth <= 0 || held(share) + growth <= limitOf(share)) {
@@ -114,7 +115,7 @@ final class StateBudget {
                 : full("the replicated state takes ", totalFor(share), percent(share.totalPercent), share);
     }
 
-    /** Returns how many bytes a share may use while the other shares keep their current sizes. */
+    /** Returns how many bytes a kind of content may use while the other kinds keep their current sizes. */
     private long limitOf(StateShare share) {
         long left = percent(share.totalPercent) - totalFor(share) + held(share);
         return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), left));
@@ -178,7 +179,7 @@ final class StateBudget {
         return total;
     }
 
-    /** Thread-safe. */
+    /** Returns the size and limit of the state and of each kind of content. Thread-safe. */
     StateUsage use() {
         List<StateUsage.Part> parts = new ArrayList<>();
         for (StateShare share : SHARES) {
@@ -189,7 +190,7 @@ final class StateBudget {
         return new StateUsage(total(), limit, parts);
     }
 
-    /** Thread-safe. */
+    /** Returns the size and limit of one kind of content. Thread-safe. */
     StateUsage.Part use(Resource resource) {
         return part(shareOf(resource));
     }
@@ -205,7 +206,8 @@ final class StateBudget {
 
     private StateUsage.Part part(StateShare share) {
         if (share == StateShare.ROOMS && !level5) {
-            // Rooms are still charged to the settings, and nodes keep them within half of that share.
+            // Below feature level 5, rooms are charged to the quota of the settings, and nodes limit them to half of
+            // it.
             return new StateUsage.Part(
                     share.label, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
         }

@@ -89,7 +89,8 @@ public final class StateDirectory implements Directory {
     }
 
     /**
-     * Abandons a claim whose caller no longer waits. It is released whether it is already applied or still in flight.
+     * Abandons a bind whose caller no longer waits for it. The JID is released whether the bind is already applied or
+     * still in flight.
      */
     private void abandon(String account, String resource, String session) {
         abandoned.add(session);
@@ -116,9 +117,9 @@ public final class StateDirectory implements Directory {
     }
 
     /**
-     * Waits until the claim is applied on all nodes and its previous {@code owner} no longer acts on it. If the outcome
-     * is unknown, the caller sees a failure, and {@code abandon} ensures that a committed or in-flight claim is not left
-     * without an owner.
+     * Waits until a bind or attach is applied on all nodes and the previous {@code owner} no longer serves the JID. If
+     * the outcome is unknown, the caller sees a failure, and {@code abandon} ensures that no directory entry remains
+     * without a stream.
      */
     private CompletionStage<Long> awaitClaim(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable abandon) {
         return onFailure(answer, abandon).thenCompose(reply -> switch (reply.status()) {

@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
 final class StateEncoding {
     private static final char REPLACEMENT = '\uFFFD';
 
-    /** The input cannot have been written by this code. */
+    /** Signals input that this class cannot have written. */
     static final class MalformedException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -3,32 +3,33 @@ package org.trestle.cluster.state;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Size limits of replicated data. The facades reject oversized input with {@link IllegalArgumentException} before
- * sending it. The state machine checks it again, so all nodes of a cluster must have the same limits.
+ * Size limits of replicated data. The classes that submit commands reject oversized input with
+ * {@link IllegalArgumentException} before sending it. The state machine checks it again, so all nodes of a cluster must
+ * have the same limits.
  */
 public final class StateLimits {
     /** Maximum size of an encoded command, equal to the limit of the log. */
     public static final int COMMAND_BYTES = 512 << 10;
 
-    /** Bytes of a table's name. */
+    /** Maximum size of a table's name. */
     public static final int TABLE_BYTES = 64;
 
-    /** Bytes of a row's key. */
+    /** Maximum size of a row's key. */
     public static final int KEY_BYTES = 4 << 10;
 
     /** Maximum size of a row's value. It leaves room for the key in one command. */
     public static final int VALUE_BYTES = 500 << 10;
 
-    /** Writes in one change. */
+    /** Maximum number of writes in one change. */
     public static final int CHANGE_OPS = 10_000;
 
     /** Maximum number of non-empty tables. */
     public static final int TABLES = 256;
 
-    /** Rows of all tables. */
+    /** Maximum number of rows in all tables. */
     public static final int ROWS = 4_000_000;
 
-    /** Bytes of all keys and values. */
+    /** Maximum total size of all keys and values. */
     public static final long ROWS_BYTES = 1L << 30;
 
     /**
@@ -42,16 +43,16 @@ public final class StateLimits {
     /** Maximum size of a binding's attributes. */
     public static final int ATTRIBUTES_BYTES = 16 << 10;
 
-    /** Bindings in the cluster. */
+    /** Maximum number of bindings in the cluster. */
     public static final int BINDINGS = 2_000_000;
 
-    /** Resources of one account. */
+    /** Maximum number of bound resources of one account. */
     public static final int RESOURCES = 1_000;
 
-    /** Connections of all components. */
+    /** Maximum number of connections of all components. */
     public static final int ATTACHMENTS = 100_000;
 
-    /** Connections of one component. */
+    /** Maximum number of connections of one component. */
     public static final int CONNECTIONS = 64;
 
     /** Maximum number of members, including those that are down. */

@@ -8,7 +8,10 @@ import java.util.function.BooleanSupplier;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
-/** Publishes the replicated state and each of its shares as a budget, which gives them metrics and alarms, and publishes the commit latency. */
+/**
+ * Publishes the size and limit of the replicated state and of each {@link StateShare} as a budget, which gives them
+ * metrics and alarms. Also publishes the commit latency.
+ */
 public final class StateMeters {
     private StateMeters() {}
 

@@ -3,9 +3,9 @@ package org.trestle.cluster.state;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A kind of content in the replicated state, and the part of the state budget that it may use. The kinds that peers can
- * fill stop growing first, so that space remains for operators. These numbers decide what the state machine accepts, so
- * changing them requires a new feature level.
+ * A kind of content in the replicated state, and its quota (share) of the state's memory limit. The kinds that clients
+ * can fill stop growing first, so that space remains for operators. These numbers decide what the state machine
+ * accepts, so changing them requires a new feature level.
  */
 enum StateShare {
     MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
@@ -34,7 +34,10 @@ enum StateShare {
     final String label;
     /** The percentage of the budget that this kind may use at most. */
     final int maxPercent;
-    /** Beyond its guarantee, this kind grows only while the whole state uses less than this percentage. */
+    /**
+     * Above {@link #guaranteedPercent}, this kind grows only while the whole state uses less than this percentage of
+     * the budget.
+     */
     final int totalPercent;
     /** The percentage of the budget that this kind may use regardless of the others. */
     final int guaranteedPercent;
@@ -51,7 +54,10 @@ enum StateShare {
         this.remedy = remedy;
     }
 
-    /** Returns the share of a table from feature level 5. No table that peers can fill belongs to the settings. */
+    /**
+     * Returns the kind of content in a table from feature level 5 on. No table that clients can fill belongs to the
+     * settings.
+     */
     static StateShare of(String table) {
         return switch (table) {
             case "rooms", "room-occupants", "room-events" -> ROOMS;
@@ -61,7 +67,7 @@ enum StateShare {
         };
     }
 
-    /** Returns the share of a table as members with a feature level below 5 compute it. */
+    /** Returns the kind of content in a table as members with a feature level below 5 compute it. */
     static StateShare belowLevel5(String table) {
         return switch (table) {
             case OFFLINE -> MESSAGES;
@@ -73,8 +79,9 @@ enum StateShare {
     }
 
     /**
-     * Returns whether writes to a table are counted but never refused from feature level 5. These tables have at most one
-     * small row per account, and are needed to deliver messages, to change a password, and to disable or delete an account.
+     * Returns whether writes to a table are exempt from the quotas from feature level 5 on; their size is still
+     * counted. These tables have at most one small row per account, and are needed to deliver messages, to change a
+     * password, and to disable or delete an account.
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {

@@ -28,7 +28,7 @@ final class TableView {
     private long bytes;
     private final Map<String, Listeners<BiConsumer<@Nullable Row, @Nullable Row>>> watchers = new ConcurrentHashMap<>();
 
-    /** One row before and after. */
+    /** A changed row. {@code before} is null for a new row, and {@code after} is null for a deleted one. */
     private record Difference(
             String table, @Nullable Row before, @Nullable Row after) {}
 
@@ -103,7 +103,8 @@ final class TableView {
     }
 
     /**
-     * Returns the reason why the budget rejects the differences that lead to {@code next}, or null if it admits them.
+     * Returns the reason why the state budget rejects these differences, or null if it admits them. {@code next}
+     * contains the tables with the differences applied.
      */
     private @Nullable String full(List<Difference> differences, Map<String, SortedRows> next) {
         if (!budget.limited()) {
@@ -137,7 +138,10 @@ final class TableView {
         return null;
     }
 
-    /** The key of a row that belongs to an account is the account name, optionally followed by a slash and more. */
+    /**
+     * Returns the account that owns a row. The key of such a row is the account name, optionally followed by a slash
+     * and a suffix.
+     */
     private static String account(Difference difference) {
         Row row = difference.after == null ? difference.before : difference.after;
         String key = row == null ? "" : row.key();

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Real time, with timers on the given executor (an event loop of the node). */
+/** The system clock, with timers that run on the given executor (an event loop of the node). */
 public final class SystemTimers implements Timers {
     private static final Logger LOG = LoggerFactory.getLogger(SystemTimers.class);
 

@@ -7,12 +7,12 @@ import java.util.concurrent.ScheduledExecutorService;
 /** The only source of time: real in a node, simulated in tests. Thread-safe. */
 public interface Timers {
 
-    /** A scheduled task; cancelling one that ran already does nothing. */
+    /** A scheduled task. Cancelling it has no effect once it has run. */
     interface Timer {
         void cancel();
     }
 
-    /** Monotonic nanoseconds, for intervals only. */
+    /** Returns monotonic nanoseconds, which are suitable only for measuring intervals. */
     long nanos();
 
     /** Returns the wall-clock time, for display and certificates. Never use it for intervals. */

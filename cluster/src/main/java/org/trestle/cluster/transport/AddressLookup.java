@@ -25,7 +25,7 @@ final class AddressLookup implements AutoCloseable {
         resolver.allowCoreThreadTimeOut(true);
     }
 
-    /** Completes on any thread; fails with {@link UnknownHostException}. */
+    /** Resolves a host. The stage may complete on any thread, and fails with {@link UnknownHostException}. */
     CompletionStage<InetAddress> lookup(String host) {
         CompletableFuture<InetAddress> found = new CompletableFuture<>();
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);

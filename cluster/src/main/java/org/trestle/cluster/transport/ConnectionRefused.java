@@ -14,8 +14,9 @@ final class ConnectionRefused {
     private ConnectionRefused() {}
 
     /**
-     * Decides by exception type and error number, because the message text is localized. The JDK uses this type both
-     * for a refusal and for a kernel connect timeout, but netty's own timeout always fires before the kernel's.
+     * Returns whether the failure is a refused connection. It uses the exception type and error number, because the
+     * message text is localized. The JDK uses the same type for a refusal and for a kernel connect timeout, but netty's
+     * own timeout always fires before the kernel's.
      */
     static boolean is(Throwable failure) {
         if (!(failure instanceof ConnectException) || failure instanceof ConnectTimeoutException) {

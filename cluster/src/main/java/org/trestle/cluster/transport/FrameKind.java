@@ -8,7 +8,7 @@ enum FrameKind {
     HELLO(1),
     REQUEST(2),
     RESPONSE(3),
-    /** Replaces a response. The body is the error message in UTF-8. */
+    /** Sent instead of a response if the request failed. The body is the error message in UTF-8. */
     FAILURE(4),
     /** A one-way message. */
     TELL(5);

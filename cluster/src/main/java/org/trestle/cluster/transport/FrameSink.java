@@ -8,7 +8,7 @@ interface FrameSink {
     /** Called whenever bytes arrive, even if they do not complete a frame. */
     void bytesReceived();
 
-    /** One frame; {@code body} is valid during the call only. */
+    /** Handles one frame. {@code body} is valid only during the call. */
     void frame(FrameKind kind, String subject, long id, ByteBuf body);
 
     /** Called when the input is not a valid frame. Nothing more is decoded. */

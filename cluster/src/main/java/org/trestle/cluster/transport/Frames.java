@@ -23,7 +23,10 @@ final class Frames {
 
     static final int OLDEST = 2;
 
-    /** Optional fourth byte of a greeting, which marks a control link. Releases without a control plane ignore it. */
+    /**
+     * Optional fourth byte of a greeting. It marks a link for Raft and failure detection (the control plane). Releases
+     * without a control plane ignore it.
+     */
     static final int CONTROL_LINK = 1;
 
     private Frames() {}

@@ -158,7 +158,10 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         }
     }
 
-    /** Continues on a loop of the link's plane. The peer sends nothing until its greeting is answered there. */
+    /**
+     * Moves the connection to an event loop of the control plane or the data plane, and answers the greeting there. The
+     * peer sends nothing until it has that answer.
+     */
     private void joinPlane(boolean control, Runnable answer) {
         helloSeen = true;
         ControlThreads threads = context.threads;
@@ -269,9 +272,8 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             sent = out.add(FrameKind.RESPONSE, "", id, result);
         }
         if (!sent) {
-            reject(
-                    TransportMeters.Reason
-                            .QUEUE_FULL); // the peer does not read; if it has already disconnected, this has no effect
+            // The peer is not reading its responses. If it has already disconnected, this has no effect.
+            reject(TransportMeters.Reason.QUEUE_FULL);
         }
     }
 

@@ -10,7 +10,7 @@ import io.netty.util.ReferenceCountUtil;
  * Without this limit it could provoke TLS key updates for as long as it may stay, and never read them.
  */
 final class JoinInputLimit extends ChannelInboundHandlerAdapter {
-    /** For the TLS handshake and the overhead of records. */
+    /** The allowance for the TLS handshake and the overhead of TLS records. */
     private static final int TLS_BYTES = 48 * 1024;
 
     private long remaining;

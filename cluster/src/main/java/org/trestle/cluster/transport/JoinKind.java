@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /** How a joining node authenticates on the cluster port. Each kind has its own TLS server name (SNI). */
 enum JoinKind {
-    /** With an invitation and no certificate. */
+    /** The node presents an invitation and no certificate. */
     INVITED("trestle-guest"),
-    /** With a certificate from the trust bundle. */
+    /** The node presents a certificate from the trust bundle. */
     TRUSTED("trestle-trust");
 
     private final String serverName;

@@ -3,7 +3,7 @@ package org.trestle.cluster.transport;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 
-/** Moves an accepted connection from the acceptor to the event loop of its plane. */
+/** Moves an accepted connection from the acceptor's event loop to a loop of the control plane or the data plane. */
 final class LinkHandOff {
     private LinkHandOff() {}
 

@@ -20,8 +20,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * The outgoing links of one set of event loops: for each peer one request link, and one one-way link per loop. A transport has a
- * data plane and a control plane, which share the address book and the handlers. Calls from other threads use the first loop.
+ * The outgoing links of one set of event loops: for each peer one request link, and one one-way link per loop. A
+ * transport has a data plane for client traffic and a control plane for Raft and failure detection; they share the
+ * address book and the handlers. Calls from other threads use the first loop.
  */
 final class LinkPlane implements PeerTransport {
     private final NettyTransport owner;
@@ -165,7 +166,7 @@ final class LinkPlane implements PeerTransport {
         return loops.get(0);
     }
 
-    // The planes share everything below.
+    // The remaining methods delegate to the transport, because both planes share their state.
 
     @Override
     public PeerTransport control() {

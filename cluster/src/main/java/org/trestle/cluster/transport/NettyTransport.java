@@ -76,7 +76,7 @@ public final class NettyTransport implements PeerTransport {
         return listener.bind(host, 0);
     }
 
-    /** The open port. */
+    /** Returns the number of the open cluster port. */
     public int port() {
         return listener.port();
     }
@@ -209,7 +209,10 @@ public final class NettyTransport implements PeerTransport {
         }
     }
 
-    /** A request link of {@code plane} has timed out. A silent control link means that the whole path is probably dead. */
+    /**
+     * Handles a timeout on a request link of {@code plane}. If a control link is silent, the whole network path to the
+     * node is probably dead.
+     */
     void silent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);
         if (plane != data) {

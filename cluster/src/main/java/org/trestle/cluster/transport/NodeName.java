@@ -13,7 +13,7 @@ public final class NodeName {
 
     private NodeName() {}
 
-    /** The URI that names {@code node}. */
+    /** Returns the URI that identifies {@code node} in a certificate. */
     public static String uri(NodeId node) {
         return PREFIX + node.value();
     }

@@ -44,7 +44,7 @@ final class OneWayLink extends OutboundLink {
         }
     }
 
-    /** Thread-safe. */
+    /** Returns whether the link is below its high-water mark. Thread-safe. */
     boolean writable() {
         return writable;
     }

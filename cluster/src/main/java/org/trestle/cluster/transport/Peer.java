@@ -15,7 +15,7 @@ record Peer(NodeId node, NodeAddress address, AtomicLong lastHeard, PeerConnecti
         this(node, address, new AtomicLong(), new PeerConnections());
     }
 
-    /** The same node at another address. */
+    /** Returns this peer with another address. */
     Peer at(NodeAddress other) {
         return new Peer(node, other, lastHeard, connections);
     }

@@ -4,7 +4,7 @@ package org.trestle.cluster.transport;
 public final class PeerException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** What went wrong. */
+    /** The type of the failure. */
     public enum Kind {
         /** The connection was refused, so the peer did not receive the request. */
         REFUSED,

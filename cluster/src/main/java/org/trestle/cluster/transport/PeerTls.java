@@ -72,7 +72,8 @@ final class PeerTls {
                     .endpointIdentificationAlgorithm(null)
                     .build();
         } catch (SSLException impossible) {
-            throw new IllegalStateException("both have TLS 1.3", impossible);
+            throw new IllegalStateException(
+                    "cannot create a TLS 1.3 context for connections between nodes", impossible);
         }
     }
 
@@ -88,7 +89,7 @@ final class PeerTls {
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java from 11 on has TLS 1.3", impossible);
+            throw new IllegalStateException("this Java runtime lacks TLS 1.3", impossible);
         }
     }
 
@@ -132,7 +133,7 @@ final class PeerTls {
         try {
             return MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java has SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
         }
     }
 

@@ -47,7 +47,7 @@ final class RequestLink extends OutboundLink {
         this.timers = context.timers.on(loop);
     }
 
-    /** Thread-safe. */
+    /** Sends a request and completes with the response. Thread-safe. */
     CompletionStage<byte[]> submit(String subject, byte[] body, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
         context().meters.request();
@@ -123,7 +123,7 @@ final class RequestLink extends OutboundLink {
                 open.decrementAndGet();
                 request.answer.complete(ByteBufUtil.getBytes(body));
                 cancelTimerIfIdle();
-            } // otherwise the request has already timed out
+            } // A response without a pending request is ignored, because that request has timed out.
         } else if (kind == FrameKind.FAILURE) {
             PendingRequest request = sent.remove(id);
             if (request != null) {

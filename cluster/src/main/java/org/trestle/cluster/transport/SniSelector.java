@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * does not require a cluster certificate. All other clients must authenticate as members.
  */
 final class SniSelector extends AbstractSniHandler<SSLEngine> {
-    /** Far larger than any legitimate ClientHello. */
+    /** The maximum size of a ClientHello, which is far more than any legitimate one needs. */
     private static final int MAX_HELLO_BYTES = 16 << 10;
 
     private final LinkContext context;
@@ -43,7 +43,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     protected void onLookupComplete(ChannelHandlerContext ctx, @Nullable String name, Future<SSLEngine> found) {
         if (!found.isSuccess()) {
             if (refused) {
-                return; // the closing channel delivers the same ClientHello again
+                return; // While the channel closes, netty delivers the same ClientHello again.
             }
             refused = true;
             context.meters.rejected(TransportMeters.Reason.GUESTS_CLOSED);

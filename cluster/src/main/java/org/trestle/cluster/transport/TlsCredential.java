@@ -33,7 +33,7 @@ public record TlsCredential(PrivateKey key, List<X509Certificate> chain) {
         return "TlsCredential[" + chain.get(0).getSubjectX500Principal().getName() + "]";
     }
 
-    /** Always presents the one credential, regardless of the issuers that the peer requests. */
+    /** A key manager that always presents this credential, regardless of the issuers that the peer requests. */
     private static final class Keys extends X509ExtendedKeyManager {
         private static final String ALIAS = "node";
         private final TlsCredential credential;

@@ -12,7 +12,10 @@ public interface TransportIdentity {
 
     PrivateKey key();
 
-    /** Names {@link #node} in a URI of its subject alternative names, and is issued by one of {@link #authorities}. */
+    /**
+     * Returns the node's certificate. It has a subject alternative name that identifies {@link #node}, and is issued by
+     * one of {@link #authorities}.
+     */
     X509Certificate certificate();
 
     /** Returns the cluster's CA, or two while it is being replaced. No other CA is trusted. */

@@ -34,7 +34,7 @@ public record TransportLimits(
         int guestsPerMinute,
         Duration guestTime) {
 
-    /** For a cluster of up to a dozen nodes with up to a hundred event loops each. */
+    /** Returns limits that suit a cluster of up to a dozen nodes with up to a hundred event loops each. */
     public static TransportLimits defaults() {
         return new TransportLimits(
                 16 << 20,

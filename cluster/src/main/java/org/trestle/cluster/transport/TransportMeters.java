@@ -29,7 +29,8 @@ final class TransportMeters {
 
     TransportMeters(MeterRegistry registry) {
         this.registry = registry;
-        // A series that exists from the start shows its first increase to a monitoring system.
+        // Register the counters now, because a monitoring system misses the first increase of a series that did not
+        // exist before.
         registry.counter("cluster.transport.guests", "outcome", "answered");
         registry.counter("cluster.transport.guests", "outcome", "refused");
         sentBytes = registry.counter("cluster.transport.sent.bytes");

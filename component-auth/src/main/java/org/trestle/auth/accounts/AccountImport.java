@@ -125,7 +125,7 @@ final class AccountImport {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
-        int before = 0; // written by an earlier attempt whose response was lost
+        int before = 0; // This counts the accounts that an earlier attempt wrote although its response was lost.
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(TableAccounts.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
@@ -163,7 +163,10 @@ final class AccountImport {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** Rows that were written while a former account of this name was being deleted must not pass to the new one. */
+    /**
+     * Deletes rows that were written while a former account of this name was being deleted, so that the new account
+     * does not inherit them.
+     */
     private void deleteLeftovers(Change.Builder change, String jid) {
         for (Row leftover : new AccountData(tables).of(jid)) {
             if (!leftover.table().equals(AlternatePasswordKeys.TABLE)) {
@@ -193,7 +196,7 @@ final class AccountImport {
                 new AccountException("account " + conflict + " is being changed concurrently; try again"));
     }
 
-    /** Adds the import's progress to the failure's message if any accounts are done. */
+    /** Adds the import's progress to the failure's message if any accounts have already been imported. */
     private Throwable withProgress(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         int done = added + updated + unchanged;

@@ -39,7 +39,7 @@ public interface Accounts {
     /** Returns whether this bare JID belongs to an enabled administrator account. */
     boolean isAdmin(String jid);
 
-    /** Replaces the password of an account that exists. */
+    /** Replaces the password of an existing account. */
     CompletionStage<Void> passwd(String jid, String password);
 
     /** Grants or revokes an account's administrator rights. */

@@ -41,7 +41,7 @@ final class AlternatePasswordKeys {
         try {
             return FORMAT.read(value, ScramKeys::decode);
         } catch (UnreadableException damaged) {
-            return null; // the account's primary keys are still valid
+            return null; // Ignore the damaged row, because the account's primary keys are still valid.
         }
     }
 }

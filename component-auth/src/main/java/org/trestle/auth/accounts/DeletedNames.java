@@ -17,8 +17,9 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Prevents a new account or call bridge from inheriting what a deleted one of the same name had been granted in rows
- * that do not belong to it, such as rooms and other users' rosters.
+ * Prevents a new account or call bridge from inheriting the grants of a deleted one with the same name. Grants are the
+ * rights that are stored outside the account's own rows, such as room affiliations and subscriptions in other users'
+ * rosters.
  *
  * <p>A deletion writes a tombstone in the same log entry. Any node can then remove the grants and the tombstone. A
  * creation first finishes this cleanup and is conditional on the absence of the tombstone, so neither timing nor the
@@ -44,8 +45,10 @@ public final class DeletedNames {
     @FunctionalInterface
     public interface Cleaner {
         /**
+         * Removes the grants of deleted names.
+         *
          * @param names the deleted accounts and call bridges
-         * @param deleted whether a bare JID belongs to one of them and has no new holder at this moment
+         * @param deleted tests whether a bare JID belongs to one of them and has not been created again
          */
         CompletionStage<Void> clean(Collection<String> names, Predicate<String> deleted);
     }
@@ -79,7 +82,8 @@ public final class DeletedNames {
             if (!(Failures.cause(failure) instanceof StateFullException)) {
                 return CompletableFuture.failedFuture(failure);
             }
-            // Deleting must work when the state is full. Without the marker, all rooms are searched for orphans.
+            // A deletion must succeed even if the replicated state has no room for tombstones. Delete the TRACKED row
+            // instead, so that all rooms are searched for orphaned grants.
             List<Change.Op> untracked = new ArrayList<>(deletion.ops());
             untracked.add(new Change.Op(MIGRATIONS, TRACKED, new byte[0], true, Change.ANY));
             return tables.commit(new Change(untracked));
@@ -91,7 +95,7 @@ public final class DeletedNames {
         return creation.delete(TABLE, name, Change.ABSENT);
     }
 
-    /** Completes when nothing is left that these names, which are about to be created, could inherit. */
+    /** Completes when no grants remain for these names, which are about to be created. */
     public CompletionStage<Void> prepare(Collection<String> names) {
         boolean tracked = isTracked();
         List<String> dirty = names.stream()
@@ -105,7 +109,7 @@ public final class DeletedNames {
         return tables.get(MIGRATIONS, TRACKED) != null;
     }
 
-    /** Cleans names until no tombstone is left. */
+    /** Removes the grants of all deleted names until no tombstone is left. */
     public CompletionStage<Void> cleanAll() {
         List<String> batch = new ArrayList<>();
         Iterator<Row> rows = tables.image().rows(TABLE);
@@ -158,7 +162,10 @@ public final class DeletedNames {
         return tables.get(name.contains("@") ? TableAccounts.TABLE : CALL_BRIDGES, name) != null;
     }
 
-    /** A call bridge {@code cb1} uses every JID at {@code cb1.<domain>}, unless the server itself serves that domain. */
+    /**
+     * Returns the call bridge among {@code candidates} that owns a JID, or null. A call bridge {@code cb1} owns every
+     * JID at {@code cb1.<domain>}, unless the server itself serves that domain.
+     */
     private @Nullable String callBridgeOf(String jid, Predicate<String> candidates) {
         String domain = jid.substring(jid.indexOf('@') + 1);
         int dot = domain.indexOf('.');

@@ -21,8 +21,8 @@ import org.trestle.cluster.api.Tables;
  */
 public final class ExpiringAccounts implements AutoCloseable {
     /**
-     * Maximum rows deleted in one change. It exceeds what remains of a large account after its excess rows were
-     * deleted.
+     * The maximum number of rows deleted in one change. It must exceed {@link AccountData#MAX_ROWS_PER_CHANGE}, which
+     * is how many rows a large account still has when it is deleted.
      */
     static final int MAX_ROWS = AccountData.MAX_ROWS_PER_CHANGE + 500;
 

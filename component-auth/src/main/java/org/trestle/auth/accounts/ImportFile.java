@@ -114,7 +114,10 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
                 .orElse(0);
     }
 
-    /** Refuses a row whose fields may have moved to other columns, or that has swallowed the following rows. */
+    /**
+     * Refuses a row whose fields may have shifted to other columns, or in which an unclosed quote includes the
+     * following rows.
+     */
     private static void checkShape(CsvRow row, AccountColumns columns, int usualWidth, ServedDomains domains) {
         if (row.error() != null) {
             throw new IllegalArgumentException(row.error());

@@ -15,7 +15,10 @@ public record ImportPreview(int headingLine, int addressColumn, int passwordColu
     /** The effect of a row. */
     public enum Action {
         ADD,
-        /** The account gets the row's password. A preview does not spend the time to compare it with the current one. */
+        /**
+         * The account gets the row's password. The preview does not compare it with the current password, because that
+         * is slow.
+         */
         UPDATE,
         UNCHANGED,
         REFUSE

@@ -7,11 +7,11 @@ public record Operator(String name, Role role) {
 
     /** The account's permissions. */
     public enum Role {
-        /** May do everything. */
+        /** The account may use all commands and web pages. */
         ADMIN,
-        /** May read everything except secrets, and change nothing. */
+        /** The account may read everything except secrets, and may change nothing. */
         AUDIT,
-        /** May do everything that a program needs, which excludes the web pages. */
+        /** The account is meant for scripts. It may use all commands, but may not log in to the web pages. */
         API;
 
         /** Returns the name as operators type it, such as {@code audit}. */

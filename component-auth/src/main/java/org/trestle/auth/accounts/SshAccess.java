@@ -50,7 +50,7 @@ public final class SshAccess {
         return tables.commit(change.build());
     }
 
-    /** The public keys of an account. */
+    /** Returns the public keys of an account. */
     public List<String> keys(String name) {
         Row row = tables.get(TABLE, name);
         if (row == null) {
@@ -65,7 +65,7 @@ public final class SshAccess {
                 return List.copyOf(keys);
             });
         } catch (UnreadableException damaged) {
-            return List.of(); // no key is accepted
+            return List.of(); // An unreadable row permits no key.
         }
     }
 
@@ -74,7 +74,7 @@ public final class SshAccess {
         return tables.commit(Change.of().put(TABLE, name, encode(keys)).build());
     }
 
-    /** Calls {@code changed} after each change, on the apply thread. It must not block. */
+    /** Calls {@code changed} after each change, on the apply thread. The callback must not block. */
     public Subscription watch(Runnable changed) {
         return tables.watch(TABLE, (before, after) -> changed.run());
     }

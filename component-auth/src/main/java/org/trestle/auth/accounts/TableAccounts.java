@@ -77,7 +77,8 @@ public final class TableAccounts implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
-        // Anybody who knows a call can obtain guest accounts, so they must leave room for those that operators add.
+        // Anybody who knows a call ID can obtain guest accounts, so guests must leave room for the accounts that
+        // operators add.
         if (!tables.admits(Resource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
             return CompletableFuture.failedFuture(new StateFullException(
                     "the server has no memory left for guests; try again when some of them have expired"));
@@ -111,7 +112,8 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     /**
-     * Also deletes leftover rows of a former account with the same name, so that the new account does not inherit them.
+     * Builds the change that adds an account. It also deletes leftover rows of a former account with the same name, so
+     * that the new account does not inherit them.
      */
     private Change added(String key, AccountRow account, AccountStatus standing, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
@@ -254,7 +256,7 @@ public final class TableAccounts implements Accounts, Credentials {
                 .withAlternate(keys(row), password)
                 .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
                 .whenComplete((done, failed) -> {
-                    if (failed != null) { // the next login with this password tries again
+                    if (failed != null) { // The next login with this password tries again.
                         LOG.debug(
                                 "cannot yet store the keys for the SASLprep form of the password of {}: {}",
                                 jid,

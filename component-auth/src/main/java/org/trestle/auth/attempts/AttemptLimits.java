@@ -24,7 +24,7 @@ public record AttemptLimits(
 
     public AttemptLimits {
         if (remembered < 2) {
-            throw new IllegalArgumentException("at least 2 are remembered, not " + remembered);
+            throw new IllegalArgumentException("the number of tracked addresses must be at least 2, not " + remembered);
         }
     }
 }

@@ -19,7 +19,10 @@ import org.trestle.cluster.budget.NodeMemory;
 final class FailureCounts {
     private static final long HEAP_BYTES_PER_KEY = 32 * 1024;
 
-    /** A peer chooses the account names in keys, which may have kilobytes. Longer keys are stored as their hashes. */
+    /**
+     * Longer keys are stored as hashes, because a client chooses the account name in a key and could make it kilobytes
+     * long.
+     */
     private static final int MAX_KEY_CHARS = 96;
 
     private final long recovery;
@@ -113,7 +116,7 @@ final class FailureCounts {
             return HexFormat.of()
                     .formatHex(MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8)));
         } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("every Java platform has SHA-256", missing);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", missing);
         }
     }
 }

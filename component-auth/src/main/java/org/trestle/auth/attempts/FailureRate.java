@@ -11,10 +11,10 @@ import java.time.Duration;
 public record FailureRate(int failures, Duration recovery) {
     public FailureRate {
         if (failures < 1) {
-            throw new IllegalArgumentException("at least 1 failure is free, not " + failures);
+            throw new IllegalArgumentException("the number of allowed failures must be at least 1, not " + failures);
         }
         if (recovery.isNegative() || recovery.isZero()) {
-            throw new IllegalArgumentException("a failure is forgotten after some time, not after " + recovery);
+            throw new IllegalArgumentException("the recovery time must be positive, not " + recovery);
         }
     }
 }

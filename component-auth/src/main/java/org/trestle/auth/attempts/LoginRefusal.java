@@ -9,15 +9,15 @@ import java.util.Locale;
 public enum LoginRefusal {
     WRONG_PASSWORD("not-authorized", "the user name or the password is wrong", "the password is wrong"),
     NO_ACCOUNT("not-authorized", WRONG_PASSWORD.peerText, "there is no such account"),
-    /** Revealed only to a peer that has proved its identity. */
+    /** The account is disabled. This is revealed only to a peer that has proved its identity. */
     DISABLED("account-disabled", "this account is disabled", "the account is disabled"),
-    /** Revealed only to a peer that has proved its identity. */
+    /** The account has expired. This is revealed only to a peer that has proved its identity. */
     EXPIRED("credentials-expired", "this account has expired", "the account has expired"),
     CERTIFICATE(
             "not-authorized",
             "the certificate does not identify an account of this domain",
             "the certificate does not identify an account of this domain"),
-    /** Closes the stream, whether or not the password was correct. */
+    /** The rate limit for failed logins is exceeded. The stream is closed, whether or not the password was correct. */
     TOO_MANY_FAILURES(
             "temporary-auth-failure",
             "too many logins have failed; try again later",
@@ -27,10 +27,10 @@ public enum LoginRefusal {
             "too many anonymous logins; try again in a moment",
             "too many recent anonymous logins (trestle.limits.anonymous-logins)"),
 
-    /** The peer and the operator get the same description of the token's problem. */
+    /** The token in the client's URL is invalid. The peer and the operator get the same description of the problem. */
     TOKEN("not-allowed", "", "the token was refused"),
 
-    /** Only STARTTLS is offered, so there is no other mechanism to try. */
+    /** The client tried to log in before STARTTLS, when no mechanism is offered yet. */
     TLS_REQUIRED("encryption-required", "start TLS first", "the client does not start TLS first"),
 
     /**
@@ -65,7 +65,7 @@ public enum LoginRefusal {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** The element name of RFC 6120 section 6.5. */
+    /** Returns the name of the SASL failure condition (RFC 6120 section 6.5). */
     public String condition() {
         return condition;
     }

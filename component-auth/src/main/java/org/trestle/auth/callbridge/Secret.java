@@ -39,7 +39,7 @@ public final class Secret {
         return new Secret(text);
     }
 
-    /** Generates a secret in the format that operators know: 16 letters and digits, followed by {@code Ab1}. */
+    /** Generates a secret in the format of Cisco Meeting Server: 16 letters and digits, followed by {@code Ab1}. */
     public static Secret random(SecureRandom random) {
         StringBuilder text = new StringBuilder(RANDOM_PART + COMPLEXITY_PART.length());
         for (int i = 0; i < RANDOM_PART; i++) {

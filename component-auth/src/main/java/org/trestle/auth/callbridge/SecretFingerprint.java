@@ -36,7 +36,7 @@ final class SecretFingerprint {
             HexFormat hex = HexFormat.of().withUpperCase();
             return hex.toHexDigits(print[0]) + "-" + hex.toHexDigits(print[1]);
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every Java has PBKDF2 with HMAC-SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks PBKDF2 with HMAC-SHA-256", impossible);
         }
     }
 }

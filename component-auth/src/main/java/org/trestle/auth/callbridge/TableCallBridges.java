@@ -202,7 +202,7 @@ public final class TableCallBridges implements CallBridges {
 
     private @Nullable CallBridge ownerOf(String streamId, byte[] digest) {
         CallBridge owner = null;
-        for (CallBridge bridge : list()) { // tests all of them, so that timing does not reveal which one matched
+        for (CallBridge bridge : list()) { // Test all secrets, so that timing does not reveal which one matched.
             if (MessageDigest.isEqual(handshake(streamId, bridge.secret()), digest)) {
                 owner = bridge;
             }

@@ -16,7 +16,7 @@ final class XmppAddr {
     private static final int VALUE = 0xA0;
     private static final int UTF8_STRING = 0x0C;
 
-    /** 1.3.6.1.5.5.7.8.5 */
+    /** The encoded object identifier of {@code id-on-xmppAddr}, 1.3.6.1.5.5.7.8.5. */
     private static final byte[] ID = {0x2B, 0x06, 0x01, 0x05, 0x05, 0x07, 0x08, 0x05};
 
     private XmppAddr() {}

@@ -68,7 +68,10 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
         return rows.subList(0, end).stream().noneMatch(AccountColumns::hasAddress);
     }
 
-    /** Below other data, a row such as "bob,secret" is more likely an account without a domain than a heading. */
+    /**
+     * Returns whether a row is a heading that names the password column. Below other data, a row such as "bob,secret"
+     * is more likely an account without a domain than a heading.
+     */
     private static boolean isPasswordHeading(CsvRow row, boolean isFirst) {
         return ColumnNames.of(row).stream().anyMatch(ColumnNames.PASSWORD::contains)
                 && (isFirst || namesAnAddressColumn(row));
@@ -119,8 +122,8 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
     }
 
     /**
-     * Prefers a column by its name, because other columns, such as a manager's address, may also contain addresses of
-     * this server.
+     * Finds the address column. Its name takes precedence over its content, because other columns, such as a manager's
+     * address, may also contain addresses of this server.
      */
     private static int addressColumn(CsvRow heading, CsvTable table, int password, Predicate<String> isServed) {
         String remedy = "give the heading \"jid\" to only the right one";
@@ -163,7 +166,7 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                 .toList();
     }
 
-    /** Several candidate columns are acceptable only if the choice among them makes no difference. */
+    /** Fails if the candidate columns have different values, because the choice among them would then matter. */
     private static void requireSameValues(
             CsvRow heading, CsvTable table, List<Integer> columns, String content, String remedy) {
         for (int i = 1; i < columns.size(); i++) {

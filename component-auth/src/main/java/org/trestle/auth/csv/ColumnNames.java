@@ -30,7 +30,10 @@ public final class ColumnNames {
     public static final Set<String> ADDRESS =
             Stream.of(JID, USER, MAIL).flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
 
-    /** The names must match completely, because "Password hint" and "Password expires" hold no passwords. */
+    /**
+     * The names of a password column. They must match completely, because "Password hint" and "Password expires" hold
+     * no passwords.
+     */
     static final Set<String> PASSWORD = names("""
             password, passwords, pass, passwd, pwd, pw, passphrase, secret, initial password, new password,
             temporary password, temp password, user password, xmpp password, passwort, kennwort, mot de passe, mdp,

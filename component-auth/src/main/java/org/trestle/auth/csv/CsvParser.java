@@ -40,7 +40,7 @@ final class CsvParser {
             if (!fields.stream().allMatch(TextDecoder::isFullyDecoded)) {
                 return CsvRow.invalid(number, "not UTF-8; " + TextDecoder.ADVICE + " (Excel calls it \"CSV UTF-8\")");
             }
-            while (position < at) { // a quoted field spanned several lines
+            while (position < at) { // Count the additional lines of a quoted field that spanned several.
                 skipLine(endOfLine(position));
             }
             int width = fields.size();
@@ -99,7 +99,7 @@ final class CsvParser {
             if (at >= text.length() || endsLine(at)) {
                 return null;
             }
-            at++; // the separator
+            at++; // Skip the separator.
         }
     }
 

@@ -26,7 +26,7 @@ public final class Prepared {
             throw new IllegalArgumentException("the user name is empty");
         }
         String prepared = isPlainAscii(text) ? text.toLowerCase(Locale.ROOT) : caseMapped(text);
-        requireNoStructure(prepared); // checked after mapping, which turns a full-width @ into @
+        requireNoStructure(prepared); // Check after the mapping, which turns a full-width @ into @.
         return limited(prepared, "user name");
     }
 
@@ -121,7 +121,7 @@ public final class Prepared {
         String prepared;
         try {
             prepared = PrecisProfiles.USERNAME_CASE_MAPPED.enforce(username);
-        } catch (IllegalArgumentException notValid) { // replace the library's message with ours
+        } catch (IllegalArgumentException notValid) { // The library's message is not suitable for operators.
             throw new IllegalArgumentException("the user name contains a character that is not allowed in it");
         }
         if (!prepared.codePoints().allMatch(Unicode13::has)) {

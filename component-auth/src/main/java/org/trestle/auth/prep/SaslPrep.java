@@ -8,7 +8,7 @@ import java.text.Normalizer;
  * forbids characters newer than Unicode 3.2, but clients send them anyway, so nothing is rejected here.
  */
 public final class SaslPrep {
-    /** Table B.1 of RFC 3454. */
+    /** The characters that SASLprep removes (table B.1 of RFC 3454). */
     private static final String TO_NOTHING =
             "[\\u00ad\\u034f\\u1806\\u180b-\\u180d\\u200b-\\u200d\\u2060\\ufe00-\\ufe0f\\ufeff]";
 

@@ -9,7 +9,7 @@ import rocks.xmpp.precis.PrecisProfiles;
  * must be given in their ASCII form. All others mean the same in IDNA2008.
  */
 public final class UnicodeDomain {
-    /** RFC 5894 section 7.2, and the capital sharp s. */
+    /** The characters that IDNA2003 and IDNA2008 treat differently (RFC 5894 section 7.2), and the capital sharp s. */
     private static final String DEVIATIONS = "\u00df\u1e9e\u03c2\u200c\u200d";
 
     private UnicodeDomain() {}

@@ -12,7 +12,10 @@ import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 
-/** EXTERNAL (RFC 4422 appendix A) by the client's certificate, with the rules of XEP-0178 section 2. */
+/**
+ * The SASL mechanism EXTERNAL (RFC 4422 appendix A), which authenticates a client by its certificate as in XEP-0178
+ * section 2.
+ */
 final class ExternalExchange implements SaslExchange {
     private final List<String> accounts;
     private final Credentials credentials;

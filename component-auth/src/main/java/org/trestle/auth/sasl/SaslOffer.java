@@ -16,7 +16,7 @@ public record SaslOffer(String domain, SaslChannel channel, List<String> certifi
         mechanisms = List.copyOf(mechanisms);
     }
 
-    /** An offer to a peer without a certificate. */
+    /** Creates an offer for a peer without a certificate. */
     public SaslOffer(String domain, SaslChannel channel, List<String> mechanisms) {
         this(domain, channel, List.of(), mechanisms);
     }

@@ -51,7 +51,7 @@ public sealed interface SaslStep {
             return new Failure(cause, cause.peerText(), account);
         }
 
-        /** The element name of RFC 6120 section 6.5. */
+        /** Returns the name of the SASL failure condition (RFC 6120 section 6.5). */
         public String condition() {
             return cause.condition();
         }

@@ -44,7 +44,10 @@ final class ScramExchange implements SaslExchange {
         };
     }
 
-    /** Applies the rate limit here, because only this step tells a peer whether its password is correct. */
+    /**
+     * Handles the client-final-message. The rate limit applies here, because only this step tells a peer whether its
+     * password is correct.
+     */
     private SaslStep last(byte[] response) {
         if (!attempt.tryAcquire(jid)) {
             awaited = Awaited.NOTHING;

@@ -17,9 +17,9 @@ public interface Credentials {
 
     /** The reason why an existing account may not log in. */
     enum BlockReason {
-        /** An administrator has disabled it. */
+        /** An administrator has disabled the account. */
         DISABLED(LoginRefusal.DISABLED),
-        /** It has expired. */
+        /** The account has expired. */
         EXPIRED(LoginRefusal.EXPIRED);
 
         private final LoginRefusal refusal;
@@ -49,8 +49,8 @@ public interface Credentials {
     }
 
     /**
-     * Called after a correct password whose alternate form has no keys yet ({@link ScramKeys#alternate}), so that the store
-     * can add them. Does not block.
+     * Asks the store to add the keys for the SASLprep form of a password ({@link ScramKeys#alternate}). Call it after a
+     * successful login if those keys are missing. Does not block.
      *
      * @param password the prepared password
      */

@@ -24,7 +24,7 @@ import org.trestle.auth.prep.SaslPrep;
  */
 public final class KeyDerivation implements AutoCloseable {
 
-    /** Iterations for new passwords. */
+    /** The PBKDF2 iteration count for new passwords. */
     public static final int ITERATIONS = 4096;
 
     /** The default queue capacity. */
@@ -131,7 +131,7 @@ public final class KeyDerivation implements AutoCloseable {
         return MessageDigest.isEqual(rederive(key, password).storedKey(), key.storedKey());
     }
 
-    /** RFC 5802 section 3, on the calling thread. */
+    /** Derives a key as in RFC 5802 section 3, on the calling thread. */
     static ScramKey key(ScramHash hash, String password, byte[] salt, int iterations) {
         byte[] salted = saltedPassword(hash, password, salt, iterations);
         byte[] storedKey = hash.hash(hash.hmac(salted, CLIENT_KEY));

@@ -40,8 +40,8 @@ public final class PasswordCheck {
                     .matches(closed.keys(), password)
                     .thenApply(fits -> Optional.of(fits ? bar : LoginRefusal.WRONG_PASSWORD));
         }
-        ScramKeys decoy =
-                decoys.keys(jid); // always computed, so that timing does not reveal whether the account exists
+        // The decoy is always computed, so that timing does not reveal whether the account exists.
+        ScramKeys decoy = decoys.keys(jid);
         return derivation.matches(keys == null ? decoy : keys, password).thenApply(fits -> {
             if (!fits || keys == null) {
                 return Optional.of(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);

@@ -14,7 +14,7 @@ public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] store
     /** The minimum required by RFC 7677 section 4. */
     public static final int MIN_ITERATIONS = 4096;
 
-    /** More would let one row of the table keep a core busy for minutes. */
+    /** The maximum iteration count. A higher one would let one account keep a core busy for minutes. */
     public static final int MAX_ITERATIONS = 10_000_000;
 
     /** Maximum salt length in bytes. */

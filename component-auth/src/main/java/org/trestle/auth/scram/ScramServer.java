@@ -111,8 +111,8 @@ public final class ScramServer {
     }
 
     private ScramReply answer(ClientFirst parsed, String jid) {
-        ScramKey decoy = decoys.key(
-                parameters.hash(), jid); // always computed, so that timing does not reveal whether the account exists
+        // The decoy is always computed, so that timing does not reveal whether the account exists.
+        ScramKey decoy = decoys.key(parameters.hash(), jid);
         ScramKeys keys;
         try {
             keys = credentials.keys(jid);
@@ -145,7 +145,7 @@ public final class ScramServer {
         return new ServerFirst(serverFirst.getBytes(StandardCharsets.US_ASCII), jid);
     }
 
-    /** RFC 5802 section 6. */
+    /** Checks the client's channel binding flag (RFC 5802 section 6). Returns null if it is acceptable. */
     private @Nullable Refused checkBinding(ClientFirst parsed) {
         boolean binds = parsed.binding() == 'p';
         if (binds != parameters.plus()) {

@@ -35,7 +35,7 @@ final class ScramText {
                 : null;
     }
 
-    /** Undoes {@code =2C} and {@code =3D}. */
+    /** Decodes the escape sequences {@code =2C} (comma) and {@code =3D} (equals sign) in a user name. */
     static @Nullable String saslname(String encoded) {
         StringBuilder name = new StringBuilder(encoded.length());
         for (int i = 0; i < encoded.length(); i++) {

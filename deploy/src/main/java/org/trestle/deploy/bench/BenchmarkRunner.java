@@ -117,7 +117,7 @@ public final class BenchmarkRunner {
     }
 
     private String progress() {
-        return minutes(elapsed()) + " gone, about " + minutes(expected - passed) + " left";
+        return minutes(elapsed()) + " elapsed, about " + minutes(expected - passed) + " left";
     }
 
     private long elapsed() {

@@ -82,7 +82,7 @@ final class ResultsFile {
     private Results.Row row() {
         Results.Row current = row;
         if (current == null) {
-            throw new IllegalArgumentException("a workload comes first");
+            throw new IllegalArgumentException("this line must follow a workload line");
         }
         return current;
     }

@@ -39,7 +39,7 @@ public final class ServerProcess {
                 return;
             } catch (IOException notYet) {
                 if (process == null || awaitExit(process, 100) || System.nanoTime() > until) {
-                    throw new IOException("nobody listens on " + address + "; see " + log, notYet);
+                    throw new IOException("nothing listens on " + address + "; see " + log, notYet);
                 }
             }
         }

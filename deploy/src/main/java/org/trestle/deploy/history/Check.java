@@ -19,7 +19,7 @@ final class Check {
             System.out.print(verdict.report(SHOWN));
             System.exit(verdict.holds() ? 0 : 1);
         } catch (IllegalArgumentException noHistory) {
-            System.err.println(arguments[0] + " is no history: " + noHistory.getMessage());
+            System.err.println(arguments[0] + " is not a valid history file: " + noHistory.getMessage());
             System.exit(2);
         }
     }

@@ -21,8 +21,8 @@ final class ConfirmedDeliveries {
 
     private final Map<String, ClientAck> pendingAcks = new HashMap<>();
     /**
-     * For each client, maps the first line of each session to the line of the last acknowledgement that the server is
-     * known to have received.
+     * For each client, maps the history line at which each session began to the line of the last acknowledgement that
+     * the server is known to have received.
      */
     private final Map<String, NavigableMap<Long, Long>> known = new HashMap<>();
 
@@ -56,7 +56,7 @@ final class ConfirmedDeliveries {
         return known.computeIfAbsent(event.actor(), who -> new TreeMap<>(Map.of(0L, 0L)));
     }
 
-    /** Returns whether the server knew about this delivery. */
+    /** Returns whether the server is known to have received the client's acknowledgement of this delivery. */
     boolean has(HistoryEvent arrival) {
         return sessions(arrival).floorEntry(arrival.line()).getValue() > arrival.line();
     }

@@ -13,7 +13,7 @@ import java.util.Set;
  * apply to sessions on the third node.
  */
 final class DoubleFailures {
-    /** The lines from one {@code whole} to the next. */
+    /** The part of the history between two events that report a fully healthy cluster ({@code whole}). */
     private static final class Period {
         private final long firstLine;
         private long lastLine = Long.MAX_VALUE;
@@ -58,13 +58,19 @@ final class DoubleFailures {
         }
     }
 
-    /** Whether {@code event} falls into a double failure that includes {@code node}. Valid after the last event. */
+    /**
+     * Returns whether {@code event} occurred during a double failure that includes {@code node}. Call it only after all
+     * events have been read.
+     */
     boolean involves(HistoryEvent event, String node) {
         Period period = period(event);
         return period.failed.size() > 1 && period.failed.contains(node);
     }
 
-    /** Whether {@code event} falls into a double failure that includes a node of the client's session. Valid after the last event. */
+    /**
+     * Returns whether {@code event} occurred during a double failure that includes a node of the client's session. Call
+     * it only after all events have been read.
+     */
     boolean affects(HistoryEvent event, String client) {
         return period(event).visited.getOrDefault(client, Set.of()).stream().anyMatch(node -> involves(event, node));
     }

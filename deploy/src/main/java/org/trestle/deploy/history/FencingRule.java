@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node without a quorum does not answer a request, or deliver a message, that was sent after its lease expired. The lease, in
- * milliseconds, is the second word of the line that begins the fault. Times of sending are compared, so late delivery breaks nothing.
+ * A node without a quorum does not answer a request, or deliver a message, that was sent after its lease expired. The
+ * lease, in milliseconds, is the second argument of the event that begins the fault. The rule compares the times of
+ * sending, so a late delivery is not a violation.
  */
 final class FencingRule extends HistoryRule {
     private record Late(HistoryEvent cut, long sentMicros, HistoryEvent answer) {}
@@ -30,7 +31,7 @@ final class FencingRule extends HistoryRule {
         stalls.accept(event);
         switch (event.type()) {
             case BEGINS -> {
-                sent.clear(); // Earlier messages were sent within the lease.
+                sent.clear(); // Messages that were sent before the fault began are within the lease.
                 if (event.arguments().size() > 1) {
                     isolated.put(event.node(), event);
                 }

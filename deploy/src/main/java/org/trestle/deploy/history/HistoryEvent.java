@@ -118,7 +118,7 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
                     EventType.of(parts[3]),
                     List.of(parts).subList(4, parts.length));
         } catch (IllegalArgumentException unknown) {
-            throw new IllegalArgumentException("line " + line + ": nothing is called \"" + parts[3] + "\"", unknown);
+            throw new IllegalArgumentException("line " + line + ": unknown event type \"" + parts[3] + "\"", unknown);
         }
     }
 

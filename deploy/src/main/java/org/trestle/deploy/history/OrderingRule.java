@@ -46,7 +46,7 @@ final class OrderingRule extends HistoryRule {
         MessageKey letter = MessageKey.of(event);
         HistoryEvent origin = sent.get(letter);
         if (origin == null) {
-            reportViolation(event.actor() + " got what nobody has sent", event);
+            reportViolation(event.actor() + " received a message that was never sent", event);
             return;
         }
         HistoryEvent session = sessions.get(event.actor());

@@ -18,8 +18,8 @@ final class RecorderPauses {
     }
 
     /**
-     * Returns whether an event recorded at {@code at} must have occurred after {@code limit}. Valid after the last
-     * event.
+     * Returns whether an event recorded at {@code at} must have occurred after {@code limit}. Call it only after all
+     * events have been read.
      */
     boolean isAfter(long at, long limit) {
         long pausedMicros = 0;

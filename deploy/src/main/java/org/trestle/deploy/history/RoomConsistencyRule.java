@@ -17,7 +17,10 @@ final class RoomConsistencyRule extends HistoryRule {
         private final HistoryEvent first;
         private HistoryEvent last;
 
-        /** The last position that had been delivered when the client asked to leave, or 0 while it stays. */
+        /**
+         * The position of the last room message that any occupant had received when this client asked to leave, or 0
+         * while the client is in the room.
+         */
         private long owedThrough;
 
         private Presence(HistoryEvent first) {
@@ -55,7 +58,7 @@ final class RoomConsistencyRule extends HistoryRule {
                 });
             }
             case LEAVES -> {
-                // The client must still receive everything that anybody has received by now.
+                // The client must still receive every message that any occupant has received by now.
                 Presence presence = present.get(new Seat(event.actor(), event.argument(0)));
                 if (presence != null) {
                     presence.owedThrough = lastPosition(event.argument(0));
@@ -83,7 +86,9 @@ final class RoomConsistencyRule extends HistoryRule {
                 firstDeliveries.computeIfAbsent(room, first -> new TreeMap<>()).putIfAbsent(position(event), event);
         if (known != null && !known.arguments().equals(event.arguments())) {
             reportViolation(
-                    known.actor() + " and " + event.actor() + " heard different things at one place", known, event);
+                    known.actor() + " and " + event.actor() + " received different messages at the same position",
+                    known,
+                    event);
         }
         Seat seat = new Seat(event.actor(), room);
         Presence presence = present.computeIfAbsent(seat, first -> new Presence(event));
@@ -91,7 +96,7 @@ final class RoomConsistencyRule extends HistoryRule {
             return; // {@link NoDuplicatesRule} reports duplicates.
         }
         if (presence.last.line() != event.line() && position(presence.last) > position(event)) {
-            reportViolation(event.actor() + " heard something of an earlier place later", presence.last, event);
+            reportViolation(event.actor() + " received a room message after a later one", presence.last, event);
         } else {
             presence.last = event;
         }
@@ -111,7 +116,7 @@ final class RoomConsistencyRule extends HistoryRule {
         all.subMap(position(presence.first), true, end, true).forEach((position, event) -> {
             if (!presence.positions.contains(position)) {
                 reportViolation(
-                        presence.client + " did not hear what " + event.actor() + " heard, and was there",
+                        presence.client + " was in the room but missed a message that " + event.actor() + " received",
                         event,
                         presence.first,
                         presence.last);

@@ -18,7 +18,10 @@ final class SessionSurvivalRule extends HistoryRule {
     private final List<Loss> losses = new ArrayList<>();
     private final List<HistoryEvent> departures = new ArrayList<>();
 
-    /** For each client, how many departures have a reason. */
+    /**
+     * For each client, how many departures from a room are expected, because it asked to leave or lost its session in a
+     * double failure.
+     */
     private final Map<String, Integer> explained = new HashMap<>();
 
     private int excused;

@@ -343,7 +343,7 @@ final class HistoryVerdictTest {
                 assertThrows(IllegalArgumentException.class, () -> on("0.000001 bob node2 binds\nyes"))
                         .getMessage());
         assertEquals(
-                "line 1: nothing is called \"flies\"",
+                "line 1: unknown event type \"flies\"",
                 assertThrows(IllegalArgumentException.class, () -> on("0.000001 bob node2 flies"))
                         .getMessage());
     }

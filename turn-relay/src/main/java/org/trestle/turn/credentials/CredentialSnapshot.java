@@ -199,6 +199,6 @@ public record CredentialSnapshot(
 
     @Override
     public String toString() {
-        return "CredentialBook[" + users.size() + " users, keys " + keys + "]";
+        return "CredentialSnapshot[" + users.size() + " users, keys " + keys + "]";
     }
 }

@@ -6,6 +6,6 @@ import java.time.Instant;
 public record IssuedCredentials(String username, String password, Instant expires, int epoch) {
     @Override
     public String toString() {
-        return "Issued[" + username + ", epoch=" + epoch + "]";
+        return "IssuedCredentials[" + username + ", epoch=" + epoch + "]";
     }
 }

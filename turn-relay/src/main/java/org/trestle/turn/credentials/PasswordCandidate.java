@@ -11,6 +11,6 @@ import org.jspecify.annotations.Nullable;
 public record PasswordCandidate(String password, @Nullable CredentialRefusal refusal, int epoch) {
     @Override
     public String toString() {
-        return "Candidate[epoch=" + epoch + ", refusal=" + refusal + "]";
+        return "PasswordCandidate[epoch=" + epoch + ", refusal=" + refusal + "]";
     }
 }

@@ -17,14 +17,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the unread output and incomplete input of the TCP and TLS connections of one loop. When the loop's share is exceeded, it
- * closes the connections without an allocation first, and the largest among equals. Confined to the loop, except {@link #used}.
+ * Limits the unread output and incomplete input of the TCP and TLS connections of one event loop. When the limit is
+ * exceeded, it closes connections: those without an allocation first, and within each group the largest first. Confined
+ * to the loop, except {@link #used}.
  */
 final class ConnectionBufferBudget {
-    /** A connection that holds no more than this is not tracked. */
+    /** A connection that buffers at most this many bytes is not tracked. */
     private static final int FREE_BYTES = 4096;
 
-    /** A splice stops reading at the write limit, and can overshoot it by one read. */
+    /**
+     * A relayed TCP connection (RFC 6062) stops reading when its output reaches the write limit, and can exceed that
+     * limit by one read.
+     */
     private static final int MAX_OVERSHOOT_BYTES = 256 * 1024;
 
     private final long limit;
@@ -58,7 +62,7 @@ final class ConnectionBufferBudget {
         List.copyOf(tracked).forEach(Tracker::measure);
     }
 
-    /** Frees a quarter of the limit, so that this does not run again for each packet. */
+    /** Closes connections until a quarter of the limit is free, so that this does not run again for each packet. */
     private void shed() {
         refresh();
         if (used() <= limit) {
@@ -71,7 +75,7 @@ final class ConnectionBufferBudget {
         }
     }
 
-    /** The first handler of a pipeline, where it also sees what TLS writes on its own. */
+    /** Measures one connection. It is the first handler of the pipeline, so it also sees what TLS writes on its own. */
     final class Tracker extends ChannelDuplexHandler {
         private final Channel channel;
         private @Nullable DecoderBuffer records;
@@ -128,7 +132,10 @@ final class ConnectionBufferBudget {
             }
         }
 
-        /** The channel counts readable bytes, so a buffer that has to wait must not be much larger than its content. */
+        /**
+         * Copies an oversized buffer if it has to be queued, because the channel counts only readable bytes and not
+         * capacity.
+         */
         @Override
         public void write(ChannelHandlerContext here, Object message, ChannelPromise promise) {
             if (backlog && message instanceof ByteBuf bytes && bytes.capacity() > 2 * bytes.readableBytes()) {
@@ -179,7 +186,10 @@ final class ConnectionBufferBudget {
             }
         }
 
-        /** Closes from the head of the pipeline, because TLS would wait for the peer to read, and in a later task. */
+        /**
+         * Closes the connection in a later task. It closes from the head of the pipeline, because the TLS handler would
+         * wait for the peer to read.
+         */
         private void close() {
             ChannelHandlerContext here = context;
             if (!closed && here != null) {

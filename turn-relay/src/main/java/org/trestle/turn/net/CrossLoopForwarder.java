@@ -13,15 +13,15 @@ import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.relay.Transport;
 
 /**
- * Forwards messages to the relay of another event loop. On that loop, a proxy leg represents the client and sends
- * through the original leg. Later messages from the client are also forwarded for as long as the proxy leg has an
- * allocation.
+ * Forwards messages to the relay of another event loop. On that loop, a proxy represents the client's {@link ClientLeg}
+ * (its connection to the relay) and sends through the original. Later messages from the client are also forwarded for
+ * as long as the proxy has an allocation.
  */
 final class CrossLoopForwarder implements SiblingRelays {
 
     /**
-     * The proxy legs that have an allocation. A datagram from the same client may still be in flight with a separate
-     * proxy leg.
+     * The proxies that have an allocation. A datagram from the same client may still be in flight with a separate
+     * proxy.
      */
     private final Map<FiveTuple, ProxyLeg> kept = new ConcurrentHashMap<>();
 
@@ -43,17 +43,17 @@ final class CrossLoopForwarder implements SiblingRelays {
         return true;
     }
 
-    /** A leg whose messages can be forwarded to another event loop. */
+    /** A client connection whose messages can be forwarded to another event loop. */
     interface ForwardableLeg {
 
-        /** Returns the event loop that owns the leg. */
+        /** Returns the event loop that owns the connection. */
         Executor eventLoop();
 
         /** Forwards later messages to {@code target}, or stops forwarding if it is null. */
         void setForwardTarget(@Nullable ProxyLeg target);
     }
 
-    /** The proxy for a client's leg on the other event loop. */
+    /** Represents a client's connection on the event loop to which its messages are forwarded. */
     static final class ProxyLeg extends ClientLeg {
         private final ClientLeg leg;
         private final ForwardableLeg from;
@@ -81,8 +81,8 @@ final class CrossLoopForwarder implements SiblingRelays {
         }
 
         /**
-         * Returns the leg that has the client's allocation, if an earlier message created one. A retransmitted request
-         * can arrive before the client's own event loop has learned where to forward its messages.
+         * Returns the proxy that has the client's allocation, if an earlier message created one. A retransmitted
+         * request can arrive before the client's own event loop has learned where to forward its messages.
          */
         private ProxyLeg current() {
             ProxyLeg known = legs.get(fiveTuple());

@@ -175,7 +175,8 @@ public final class DatagramBatcher {
             int total = 0;
             int count = 0;
             int last = size;
-            // Collect a run: datagrams with the same destination and size, of which the last may be shorter.
+            // Collect datagrams that can be sent as one segmented message. They have the same destination and size,
+            // except that the last may be shorter.
             do {
                 last = outbox.length[entry];
                 out.setIovec(iovecs++, outbox.address[entry], last);
@@ -229,7 +230,10 @@ public final class DatagramBatcher {
         return sum;
     }
 
-    /** Handles the failure to send {@code message}. If it is a run, sends its datagrams individually. */
+    /**
+     * Handles the failure to send {@code message}. If it combines several datagrams (UDP segmentation), sends them
+     * individually.
+     */
     private void failed(UdpSocket socket, int message, int error) {
         if (entries[message] == 1) {
             socket.dropped(1);

@@ -67,8 +67,8 @@ final class DatagramSendQueue {
 
     /**
      * Writes a destination in the form that the native calls expect and returns its length, which is always 16 bytes.
-     * For an IPv4 socket, they read the last four bytes of the IPv4-mapped form; writing four bytes at the front would
-     * send everything to 0.0.0.0.
+     * For an IPv4 socket, the native calls read the last four bytes of the IPv4-mapped form; writing four bytes at the
+     * front would send everything to 0.0.0.0.
      */
     int destination(int entry, byte[] into) {
         long highHalf = high[entry];

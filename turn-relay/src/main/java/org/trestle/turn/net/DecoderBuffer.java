@@ -12,7 +12,10 @@ public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
     private final ByteToMessageDecoder decoder;
     private final BooleanSupplier reading;
 
-    /** Retained until the end of the current read, so that it is not recycled before it has been measured. */
+    /**
+     * The decoder's latest buffer. It is retained until the end of the current read, so that it is not recycled before
+     * it has been measured.
+     */
     private @Nullable ByteBuf latest;
 
     private int bytes;
@@ -23,7 +26,10 @@ public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
         this.reading = reading;
     }
 
-    /** Always merges, because a composite of tiny segments would occupy far more than its capacity. */
+    /**
+     * Always copies the input into one buffer, because a composite of tiny segments would occupy far more than its
+     * capacity.
+     */
     @Override
     public ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf cumulation, ByteBuf in) {
         settle();

@@ -46,7 +46,8 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
     void received(ByteBuf view) {
         int from = view.readerIndex();
         int length = view.readableBytes();
-        // The first free slot after this batch is not known here, so the plaintext gets its own buffer.
+        // The plaintext gets its own buffer, because it is not known here which part of the shared receive memory is
+        // free.
         ByteBuffer plain = ByteBuffer.allocate(length + 64);
         boolean before = engine.isEstablished();
         try {

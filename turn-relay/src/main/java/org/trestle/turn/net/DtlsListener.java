@@ -122,7 +122,7 @@ final class DtlsListener implements UdpSocket.Receiver {
         legs.forEach(DtlsLeg::close);
     }
 
-    /** Removes a leg that has been closed. */
+    /** Removes a client whose session has been closed. */
     void remove(DtlsLeg leg, boolean wasEstablished) {
         TransportAddress client = leg.fiveTuple().client();
         @Nullable DtlsLeg known = legs.get(client.high(), client.low(), client.port());

@@ -101,7 +101,7 @@ final class EpollRelaySockets implements RelaySockets {
         EpollSocketChannel channel = new EpollSocketChannel(netty(peer.family()));
         channel.config().setReuseAddress(true);
         try {
-            // The listener is bound to the same address.
+            // The relay's listening socket is bound to the same address and port.
             ((Socket) channel.fd()).setReusePort(true);
         } catch (IOException e) {
             channel.unsafe().closeForcibly();

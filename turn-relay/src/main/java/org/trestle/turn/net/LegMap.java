@@ -4,8 +4,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash map from client address to leg. A lookup allocates nothing and usually reads one slot. The hash is seeded with
- * a secret, so that attackers cannot choose addresses that collide.
+ * A hash map from a client's address to its {@code ClientLeg}, the relay's transport to that client. A lookup allocates
+ * nothing and usually reads one slot. The hash is seeded with a secret, so that attackers cannot choose addresses that
+ * collide.
  */
 final class LegMap<L> {
 

@@ -29,7 +29,7 @@ public final class NetCounters {
          * allocation.
          */
         NOT_TURN,
-        /** Messages dropped because a client reads too slowly: {@link NetLimits#writeBufferBytes()}. */
+        /** Messages dropped because a client reads so slowly that {@link NetLimits#writeBufferBytes()} was reached. */
         DROPPED_SLOW_CLIENT,
         /** Datagrams that the kernel rejected because its buffer was full or it had no route to the destination. */
         DATAGRAMS_NOT_SENT,
@@ -48,9 +48,15 @@ public final class NetCounters {
         DTLS_REFUSED,
         /** Connections whose PROXY header was invalid or came from an address that may not send one. */
         PROXY_REFUSED,
-        /** Closed without an allocation to make room for newer connections: {@link NetLimits#maxUnauthenticated()}. */
+        /**
+         * Connections without an allocation that were closed to make room for newer ones
+         * ({@link NetLimits#maxUnauthenticated()}).
+         */
         DISPLACED,
-        /** Closed because its buffers were too large, alone or together with others: {@link NetLimits#bufferBytes()}. */
+        /**
+         * Connections closed because their buffers were too large, alone or together with others
+         * ({@link NetLimits#bufferBytes()}).
+         */
         SHED
     }
 

@@ -48,7 +48,7 @@ public record NetLimits(
                 bufferBytes);
     }
 
-    /** Returns these limits with other values for the two that depend on the available memory. */
+    /** Returns a copy with new values for the two limits that depend on the available memory. */
     public NetLimits withMemory(int unauthenticated, long buffers) {
         return new NetLimits(
                 maxConnections,

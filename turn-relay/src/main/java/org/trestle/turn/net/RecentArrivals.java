@@ -4,7 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The open connections that arrived most recently on one loop. */
+/** Tracks the most recently accepted open connections of one event loop, up to a fixed number. */
 final class RecentArrivals<T> {
     private final Set<T> oldestFirst = new LinkedHashSet<>();
     private final int limit;
@@ -13,7 +13,7 @@ final class RecentArrivals<T> {
         this.limit = Math.max(1, limit);
     }
 
-    /** Adds a connection, and returns the oldest one if that has to make room. */
+    /** Adds a connection. Returns the oldest connection if it was evicted to make room, and otherwise null. */
     @Nullable
     T add(T connection) {
         oldestFirst.add(connection);

@@ -261,7 +261,7 @@ final class RelayLoop {
     }
 
     /**
-     * Starts the timeout for creating an allocation, after the handshake has completed or the leg has lost its
+     * Starts the timeout for creating an allocation, after a DTLS client has completed its handshake or lost its
      * allocation.
      */
     void established(DtlsLeg leg) {
@@ -289,7 +289,7 @@ final class RelayLoop {
         return true;
     }
 
-    /** Starts the timeout within which the leg must create an allocation. */
+    /** Starts the timeout within which the client must create an allocation. */
     void unauthenticated(StreamLeg leg) {
         unauthenticated.start(leg, System.nanoTime());
     }
@@ -323,7 +323,10 @@ final class RelayLoop {
         channel.close();
     }
 
-    /** An exception would silently cancel the periodic task, and nothing would expire afterwards. A node raises an alarm for it. */
+    /**
+     * Runs the periodic task and passes an exception to the thread's handler, through which a node raises an alarm. An
+     * uncaught exception would silently cancel the task, and nothing would expire afterwards.
+     */
     private void tickSafely() {
         try {
             tick();

@@ -43,6 +43,8 @@ public final class RelayServer {
     @FunctionalInterface
     public interface DependencyFactory {
         /**
+         * Creates the dependencies.
+         *
          * @param loop the index of the event loop, starting at 0
          * @param sockets the peer-facing sockets, for {@link Relay.Dependencies#sockets()}
          * @param neighbours the value for {@link Relay.Dependencies#neighbours()}
@@ -199,7 +201,7 @@ public final class RelayServer {
         return connections.total();
     }
 
-    /** Returns how much the connections hold of {@link NetLimits#bufferBytes}. */
+    /** Returns the bytes that all connections currently buffer, which {@link NetLimits#bufferBytes} limits. */
     public long bufferedBytes() {
         return loops.stream().mapToLong(RelayLoop::bufferedBytes).sum();
     }

@@ -30,12 +30,14 @@ final class StreamLeg extends ClientLeg implements CrossLoopForwarder.Forwardabl
         this.limit = limit;
     }
 
-    /** Returns whether the leg has an allocation or is spliced to a peer's connection. */
+    /**
+     * Returns whether the client has an allocation, or this connection is spliced to a peer's connection (RFC 6062).
+     */
     boolean isRetained() {
         return kept;
     }
 
-    /** Returns the proxy leg on another event loop that receives this leg's messages, or null. */
+    /** Returns the proxy on another event loop to which this client's messages are forwarded, or null. */
     CrossLoopForwarder.@Nullable ProxyLeg forwardTo() {
         return forwardTo;
     }

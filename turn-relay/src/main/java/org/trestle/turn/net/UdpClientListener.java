@@ -13,8 +13,8 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * One event loop's socket on a client-facing UDP port. It finds the leg for each datagram and keeps no state for
- * clients without an allocation.
+ * One event loop's socket on a client-facing UDP port. It finds the client's {@code ClientLeg} for each datagram and
+ * keeps no state for clients without an allocation.
  */
 final class UdpClientListener implements UdpSocket.Receiver {
 
@@ -68,7 +68,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
         relay.fromClient(leg, view);
     }
 
-    /** DTLS records begin with a byte from 20 to 63 (RFC 7983). */
+    /** Returns whether a datagram is a DTLS record, which begins with a byte from 20 to 63 (RFC 7983). */
     private static boolean isDtls(byte first) {
         return first >= 20 && first <= 63;
     }

@@ -1,10 +1,11 @@
 package org.trestle.turn.net;
 
 /**
- * Decides which datagrams of one socket may be sent with segmentation offload (UDP_SEGMENT). The kernel rejects a run
- * whose datagrams exceed the route's MTU, although it would fragment and send each of them individually. It also
- * rejects all runs if the device cannot segment them. Both conditions depend on the route, and a socket uses many
- * routes, so a rejected size is retried after a while.
+ * Decides which datagrams of one socket may be sent with segmentation offload (UDP_SEGMENT), which passes a run of
+ * equally sized datagrams to the kernel as one message. The kernel rejects a run whose datagrams exceed the route's
+ * MTU, although it would fragment and send each of them individually. It also rejects all runs if the device cannot
+ * segment them. Both conditions depend on the route, and a socket uses many routes, so a rejected size is retried after
+ * a while.
  */
 final class UdpGsoPolicy {
     /** The number of sends after which a rejection is forgotten. */
@@ -25,8 +26,8 @@ final class UdpGsoPolicy {
     }
 
     /**
-     * Returns the maximum size of the datagrams in a run, or 0 if segmentation is disabled. Called once each time the
-     * socket sends.
+     * Returns the maximum size of datagrams that may be sent with segmentation offload, or 0 if it is disabled. Called
+     * once each time the socket sends.
      */
     int maxSegmentBytes() {
         if (pause > 0 && --pause == 0) {

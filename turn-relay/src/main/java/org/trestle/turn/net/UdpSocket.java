@@ -161,7 +161,7 @@ public final class UdpSocket implements EpollIoHandle {
      */
     public void send(ByteBuf datagram, long high, long low, int port) {
         if (closed) {
-            // Another event loop can still hold a client's leg briefly after its port has closed.
+            // Another event loop can still try to send to a client briefly after this socket has closed.
             datagram.release();
             return;
         }

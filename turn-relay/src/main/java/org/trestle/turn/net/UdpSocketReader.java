@@ -14,7 +14,8 @@ final class UdpSocketReader {
     private static final int READS_PER_EVENT = 4;
 
     /**
-     * The maximum number of slots that one run needs when each datagram gets headroom: 64 KiB of data plus the gaps.
+     * The maximum number of {@link PacketMemory} slots that one coalesced read needs when each datagram gets headroom:
+     * 64 KiB of data plus the gaps.
      */
     private static final int MAX_SPLIT_SLOTS = 6;
 
@@ -32,8 +33,8 @@ final class UdpSocketReader {
     private int batch = 2;
 
     /**
-     * Whether coalescing is about to be disabled. Queued runs must be read first, because the kernel reports segment
-     * sizes only while coalescing is enabled.
+     * Whether coalescing is about to be disabled. Datagrams that are already coalesced must be read first, because the
+     * kernel reports segment sizes only while coalescing is enabled.
      */
     private boolean disablingCoalescing;
 
@@ -134,7 +135,8 @@ final class UdpSocketReader {
 
     /**
      * Discards data that arrived between the last read and the disabling of coalescing, which is usually none. Such
-     * data may be a run that looks like a single datagram. UDP permits losing it, but not delivering it concatenated.
+     * data may be several coalesced datagrams that look like a single one. UDP permits losing them, but not delivering
+     * them concatenated.
      */
     private void dropAmbiguous(DatagramHeaders in, int slot) {
         for (int i = 0; i < DatagramBatcher.MAX_RECEIVE_BATCH; i++) {
@@ -145,7 +147,7 @@ final class UdpSocketReader {
         }
     }
 
-    /** Passes the datagrams of a run to the receiver and returns their number. */
+    /** Splits coalesced datagrams, passes them to the receiver, and returns their number. */
     private int splitRun(DatagramHeaders in, int slot, int length) {
         byte[] sender = in.sender(slot);
         int senderLength = ipv6 ? 16 : 4;

@@ -32,7 +32,10 @@ public final class AccountQuotas implements RelayQuotas {
      * @param bytes the same for all accounts together
      */
     public record Limits(int allocations, int perAccount, int perAddress, long bytesPerAccount, long bytes) {
-        /** Half of the default relay port range, because many clients or a conference server may share one address. */
+        /**
+         * The default limit of allocations per client address. It is half of the default relay port range, because many
+         * clients or a conference server may share one address.
+         */
         public static final int DEFAULT_PER_ADDRESS = 3_000;
 
         /** Creates limits with {@link #DEFAULT_PER_ADDRESS}. */

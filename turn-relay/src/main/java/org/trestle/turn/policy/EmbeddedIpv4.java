@@ -6,23 +6,26 @@ import org.trestle.turn.stun.TransportAddress;
  * Extracts the IPv4 address that some IPv6 address forms embed. A translator on the path would deliver to that address.
  */
 final class EmbeddedIpv4 {
-    /** The result if no address is embedded. This value is not the low half of any IPv4 address. */
+    /** The result if no IPv4 address is embedded. It differs from the low 64 bits of every IPv4-mapped address. */
     static final long NONE = 0;
 
     private static final long TRANSLATED = 0x0064_ff9bL << 32;
     private static final long TRANSLATED_LOCALLY = 0x0064_ff9b_0001L;
-    /** RFC 2765 2.1: ::ffff:0:a.b.c.d. */
+    /** The prefix of IPv4-translated addresses, ::ffff:0:a.b.c.d (RFC 2765 section 2.1). */
     private static final long TRANSLATED_BY_SIIT = 0xffff_0000L;
 
     private static final long SIX_TO_FOUR = 0x2002;
     private static final long TEREDO = 0x2001_0000;
 
-    /** RFC 5214 section 6.1, with either value of the universal/local bit. */
+    /**
+     * The interface identifier of ISATAP addresses (RFC 5214 section 6.1), with either value of the universal/local
+     * bit.
+     */
     private static final long ISATAP = 0x0000_5efe;
 
     private EmbeddedIpv4() {}
 
-    /** Returns the low half of the embedded address in IPv4-mapped form, or {@link #NONE}. */
+    /** Returns the low 64 bits of the embedded address in IPv4-mapped form, or {@link #NONE}. */
     static long of(long high, long low) {
         if (TransportAddress.isIpv4(high, low)) {
             return NONE;

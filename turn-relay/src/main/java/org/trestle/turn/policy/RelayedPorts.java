@@ -18,7 +18,7 @@ public record RelayedPorts(InetAddress address, int first, int last) {
         return here.high() == high && here.low() == low;
     }
 
-    /** Returns whether the port is in the range. {@link PeerPolicy#ANY_PORT} always is. */
+    /** Returns whether the port is in the range, or is {@link PeerPolicy#ANY_PORT}. */
     boolean has(int port) {
         return port == PeerPolicy.ANY_PORT || (port >= first && port <= last);
     }

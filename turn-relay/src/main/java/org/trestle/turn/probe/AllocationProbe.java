@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Creates an allocation on one TURN server of any vendor and deletes it again. This is as much as a single client can
- * verify. Blocking.
+ * Creates an allocation on one TURN server of any vendor and deletes it again. A single client cannot verify more than
+ * that. The methods block.
  */
 public final class AllocationProbe {
     private static final int UNAUTHORIZED = 401;

@@ -17,8 +17,8 @@ public interface AlternateServers {
     TransportAddress alternateFor(FiveTuple client);
 
     /**
-     * Returns such a relay with free capacity, for use when this relay is full. If the result is null, the client gets
-     * 508.
+     * Like {@link #alternateFor}, but returns only a relay with free capacity, for use when this relay is full. If the
+     * result is null, the client gets error 508.
      */
     @Nullable
     TransportAddress alternateWithCapacity(FiveTuple client);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class ClientLeg {
     private final FiveTuple fiveTuple;
 
-    /** The leg's allocation, stored here so that a packet from a known client needs no second lookup. */
+    /** The client's allocation, stored here so that a packet from a known client needs no second lookup. */
     @Nullable
     Allocation allocation;
 
@@ -36,7 +36,7 @@ public abstract class ClientLeg {
 
     /**
      * Sends one complete message, which is padded on a stream transport, and releases it, immediately or at the end of
-     * the loop iteration. The leg drops and counts messages that it cannot send.
+     * the loop iteration. A message that cannot be sent is dropped and counted.
      */
     public abstract void send(ByteBuf message);
 
@@ -44,12 +44,12 @@ public abstract class ClientLeg {
     public abstract void close();
 
     /**
-     * Called when the leg gets an allocation. Later packets of its five-tuple must be passed to the relay with this
+     * Called when the client gets an allocation. Later packets of its five-tuple must be passed to the relay with this
      * same object.
      */
     public abstract void retained();
 
-    /** Called when the leg no longer has an allocation and may be discarded. */
+    /** Called when the client no longer has an allocation, so that this object may be discarded. */
     public abstract void released();
 
     /**

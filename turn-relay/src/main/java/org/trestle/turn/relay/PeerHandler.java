@@ -90,8 +90,8 @@ final class PeerHandler {
     }
 
     /**
-     * Returns the reason why {@code allocation} may not reach this peer, or null if it may. In that case {@link #peer}
-     * holds the address.
+     * Returns the reason why {@code allocation} may not reach this peer. Returns null if it may, in which case
+     * {@link #peer} holds the address.
      */
     @Nullable
     RelayRefusal checkPeer(Allocation allocation, StunMessage message, int at, int port) {

@@ -34,7 +34,7 @@ public final class PortPool implements HeldPorts {
     private final AtomicLong releases = new AtomicLong();
     private final SecureRandom random;
 
-    /** The ports {@code first} to {@code last}, both included. */
+    /** Creates a pool of the ports from {@code first} to {@code last}, inclusive. */
     public PortPool(int first, int last, SecureRandom random) {
         if (first < 1024 || last > 65535 || last < first) {
             throw new IllegalArgumentException(

@@ -13,7 +13,7 @@ import org.trestle.turn.stun.TransportAddress;
  * token is the index of the event loop that owns the socket; the other 56 bits are random.
  */
 final class PortReservations {
-    /** RFC 8656 section 7.2: at least 30 s. */
+    /** How long a port stays reserved. RFC 8656 section 7.2 requires at least 30 s. */
     static final long LIFETIME_NANOS = 30_000_000_000L;
 
     private final int index;

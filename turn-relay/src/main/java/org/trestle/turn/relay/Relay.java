@@ -215,8 +215,8 @@ public final class Relay {
     }
 
     /**
-     * Ends the leg's allocation if the client has just signed a request with that allocation's credentials, and they
-     * have been withdrawn.
+     * Ends the client's allocation if the client has just signed a request with that allocation's credentials and the
+     * operator has withdrawn them.
      */
     private void endWithdrawn(ClientLeg leg) {
         Allocation allocation = leg.allocation;

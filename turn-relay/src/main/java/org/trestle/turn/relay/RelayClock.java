@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 /** The clocks of one relay. Both values may be cached for one iteration of the event loop. */
 public interface RelayClock {
 
-    /** Monotonic nanoseconds. */
+    /** Returns monotonic nanoseconds. */
     long nanos();
 
     /** Returns the wall clock in milliseconds since 1970, for display and for credential expiry. */

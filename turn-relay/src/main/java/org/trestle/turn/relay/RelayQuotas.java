@@ -19,11 +19,11 @@ public interface RelayQuotas {
     /** Releases the quota that {@link #acquire} acquired for the same account and client. */
     void release(String account, TransportAddress client);
 
-    /** The bandwidth of {@code account}, shared by its allocations; null when there is no limit. */
+    /** Returns the bandwidth limiter that all allocations of {@code account} share, or null if there is no limit. */
     @Nullable
     BandwidthLimiter bandwidth(String account);
 
-    /** The bandwidth of all allocations together; null when there is no limit. */
+    /** Returns the bandwidth limiter that all allocations share, or null if there is no limit. */
     @Nullable
     BandwidthLimiter totalBandwidth();
 }

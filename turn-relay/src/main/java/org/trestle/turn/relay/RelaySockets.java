@@ -20,11 +20,16 @@ public interface RelaySockets {
      */
     boolean canSetDontFragment();
 
-    /** A UDP socket bound to {@code port} on the relay's address of {@code family}, or null if the port is taken. */
+    /**
+     * Returns a UDP socket bound to {@code port} on the relay's address of {@code family}, or null if the port is in
+     * use.
+     */
     @Nullable
     RelaySocket bind(AddressFamily family, int port);
 
-    /** A TCP socket that listens on {@code port} with SO_REUSEADDR, or null if the port is taken (RFC 6062). */
+    /**
+     * Returns a TCP socket that listens on {@code port} with SO_REUSEADDR, or null if the port is in use (RFC 6062).
+     */
     @Nullable
     RelayListener listen(AddressFamily family, int port);
 

@@ -11,8 +11,8 @@ public interface SiblingRelays {
 
     /**
      * Forwards {@code message}, which arrived on {@code leg}, to the relay of loop {@code index}. If that relay calls
-     * {@link ClientLeg#retained()}, later messages on the leg must be forwarded too. The caller keeps ownership of the
-     * message.
+     * {@link ClientLeg#retained()}, later messages from the client must be forwarded too. The caller keeps ownership of
+     * the message.
      *
      * @return whether that loop exists and will receive the message
      */

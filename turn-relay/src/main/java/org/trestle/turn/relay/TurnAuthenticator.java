@@ -20,7 +20,7 @@ import org.trestle.turn.stun.StunMethod;
  * because a call may outlast its credential.
  */
 final class TurnAuthenticator {
-    /** RFC 8489 section 14.3: fewer than 509 bytes. */
+    /** The maximum size of a username. RFC 8489 section 14.3 requires fewer than 509 bytes. */
     private static final int MAX_USERNAME = 508;
 
     private static final int USERHASH_BYTES = 32;

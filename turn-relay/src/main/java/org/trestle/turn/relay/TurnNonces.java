@@ -116,8 +116,8 @@ final class TurnNonces {
     }
 
     /**
-     * Returns the key for the era of {@code slot}. Eras alternate between two cache entries, so that the previous key
-     * remains available.
+     * Returns the key for the era (key rotation period) that contains {@code slot}. Eras alternate between two cache
+     * entries, so that the previous key remains available.
      */
     private byte[] keyOf(long slot) {
         long era = slot / SLOTS_PER_ERA;

@@ -54,7 +54,7 @@ final class TurnResponder {
         return writer.respond(buffer(), request.message(), StunClass.SUCCESS);
     }
 
-    /** Signs what {@link #success} or {@link #error} began, and sends it. */
+    /** Signs and sends the response that {@link #success} or {@link #error} began. */
     void send(AuthenticatedRequest request) {
         sign(request.proof());
         if (request.message().has(AttributeType.FINGERPRINT)) {
@@ -168,7 +168,7 @@ final class TurnResponder {
         return writer.begin(buffer(), type, transactionHigh, transactionLow);
     }
 
-    /** Signs what {@link #begin} began, and sends it; with a FINGERPRINT if the request had one. */
+    /** Signs and sends the message that {@link #begin} began. It has a FINGERPRINT if the request had one. */
     void finish(ClientLeg leg, VerifiedCredential proof, boolean fingerprint) {
         sign(proof);
         finishUnsigned(leg, fingerprint);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * sections 14.5 and 14.6. If an attribute occurs more than once, the first occurrence applies (section 14).
  */
 public final class StunMessage {
-    /** RFC 8489 section 5. */
+    /** The magic cookie of RFC 8489 section 5. */
     public static final int MAGIC_COOKIE = 0x2112a442;
 
     /**

@@ -72,7 +72,7 @@ public final class StunWriter {
         return number(AttributeType.ERROR_CODE, ((code.number() / 100) << 8) | (code.number() % 100));
     }
 
-    /** ADDRESS-ERROR-CODE of RFC 8656 section 18.12. */
+    /** Writes ADDRESS-ERROR-CODE (RFC 8656 section 18.12). */
     public StunWriter addressError(AddressFamily family, ErrorCode code) {
         int value = (family.number() << 24) | ((code.number() / 100) << 8) | (code.number() % 100);
         return number(AttributeType.ADDRESS_ERROR_CODE, value);

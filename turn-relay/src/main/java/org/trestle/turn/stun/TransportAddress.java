@@ -18,12 +18,12 @@ public record TransportAddress(long high, long low, int port) {
         }
     }
 
-    /** The low half that stands for the IPv4 address {@code bits}; the high half is 0. */
+    /** Returns the low 64 bits of the IPv4-mapped form of the IPv4 address {@code bits}. The high 64 bits are 0. */
     public static long ipv4(int bits) {
         return MAPPED | (bits & 0xffff_ffffL);
     }
 
-    /** Whether these halves are an IPv4 address. */
+    /** Returns whether the high and low 64 bits form an IPv4-mapped address. */
     public static boolean isIpv4(long high, long low) {
         return high == 0 && (low & 0xffff_ffff_0000_0000L) == MAPPED;
     }
@@ -60,7 +60,7 @@ public record TransportAddress(long high, long low, int port) {
         return ip(high, low);
     }
 
-    /** Converts the two halves to an address. This allocates, so do not call it for every packet. */
+    /** Converts the high and low 64 bits to an address. This allocates, so do not call it for every packet. */
     public static InetAddress ip(long high, long low) {
         byte[] bytes = new byte[isIpv4(high, low) ? 4 : 16];
         for (int i = 0; i < bytes.length; i++) {

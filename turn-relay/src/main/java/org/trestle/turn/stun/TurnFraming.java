@@ -22,8 +22,8 @@ public final class TurnFraming {
     public static final int NOT_TURN = -1;
 
     /**
-     * The length in bytes, padding included, of the frame whose first {@link #PREFIX} bytes are at {@code index}; at
-     * most 65,555; or {@link #NOT_TURN}.
+     * Returns the length in bytes, including padding, of the frame whose first {@link #PREFIX} bytes are at
+     * {@code index}. The result is at most 65,555, or {@link #NOT_TURN}.
      */
     public static int frameLength(ByteBuf bytes, int index) {
         int first = bytes.getUnsignedShort(index);

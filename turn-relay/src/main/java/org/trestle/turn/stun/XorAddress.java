@@ -39,7 +39,7 @@ public final class XorAddress {
         return false;
     }
 
-    /** The first half of the address as in {@link TransportAddress}. */
+    /** Returns the high 64 bits of the address, as in {@link TransportAddress}. */
     public long high() {
         return high;
     }

@@ -47,7 +47,7 @@ public final class DayBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for the nodes' data, then the options. */
+    /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
     public static void main(String[] words) {
         List<String> all = List.of(words);
         Options options;
@@ -59,8 +59,8 @@ public final class DayBench {
             return;
         }
         try {
-            Files.createDirectories(
-                    options.output); // Fail now rather than after a day if the directory cannot be created.
+            // Fail now rather than after a day if the directory cannot be created.
+            Files.createDirectories(options.output);
             String page =
                     measured(Path.of(words[0]), Path.of(words[1]), options).page();
             System.out.println(page);

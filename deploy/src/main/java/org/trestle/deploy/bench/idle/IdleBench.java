@@ -53,13 +53,13 @@ public final class IdleBench {
                 }
             }
             if (warmUp < 0 || seconds < 1) {
-                throw new IllegalArgumentException("nothing is measured in less than a second");
+                throw new IllegalArgumentException("--seconds must be at least 1");
             }
             return new Options(warmUp, seconds, output);
         }
     }
 
-    /** Arguments: the distribution, a directory for the nodes' data, then the options. */
+    /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
     public static void main(String[] words) throws IOException {
         List<String> all = List.of(words);
         Options options;

@@ -17,7 +17,7 @@ final class AllocationWorkload implements Workload<TurnBenchmarkServer> {
      */
     private static final int MEASURED = 4;
 
-    /** Corresponds to 20,000 allocations per second on one core. */
+    /** The target CPU time per allocation, which corresponds to 20,000 allocations per second on one core. */
     private static final double ONE_CORE_MICROS = 50;
 
     @Override

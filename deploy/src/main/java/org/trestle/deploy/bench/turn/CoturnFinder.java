@@ -44,7 +44,7 @@ final class CoturnFinder {
         for (Path program : named) {
             if (!Files.isExecutable(program) || CoturnServer.release(program).isEmpty()) {
                 throw new IllegalArgumentException(
-                        program + " is no turnserver: \"" + program + " --version\" should tell its release");
+                        program + " is not coturn: \"" + program + " --version\" did not print a version");
             }
             programs.add(program.toRealPath());
         }

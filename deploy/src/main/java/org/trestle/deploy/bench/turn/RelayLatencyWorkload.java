@@ -57,7 +57,7 @@ final class RelayLatencyWorkload implements Workload<TurnBenchmarkServer> {
             ResourceUsage after = ResourceUsage.of(server.processes());
             lost = load.lost() - lost;
             if (with.count() == 0 || without.count() == 0) {
-                throw new IOException("no packets came");
+                throw new IOException("no packets arrived");
             }
             // Subtract the network's median rather than its tail, so that host noise counts against the relay.
             double added = Math.max(0, with.micros(0.99) - without.micros(0.5));

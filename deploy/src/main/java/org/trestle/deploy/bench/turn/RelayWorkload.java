@@ -86,7 +86,8 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
             packets = load.delivered() - packets;
             lost = load.lost() - lost;
             if (load.disordered() > 0 || packets == 0) {
-                throw new IOException(load.disordered() + " packets came out of order, " + packets + " came");
+                throw new IOException(
+                        load.disordered() + " packets arrived out of order, " + packets + " arrived in total");
             }
             double value = (after.cpuMicros() - before.cpuMicros()) / (double) packets;
             String note = String.format(Locale.ROOT, "%.0f k/s", packets / took / 1_000);

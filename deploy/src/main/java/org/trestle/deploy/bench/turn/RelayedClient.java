@@ -115,7 +115,7 @@ final class RelayedClient {
             link = links.open(this::receivedByClient);
             request(StunMethod.ALLOCATE);
         } catch (IOException e) {
-            load.failed("no other socket: " + e.getMessage());
+            load.failed("cannot open another socket: " + e.getMessage());
         }
     }
 

@@ -90,7 +90,7 @@ final class TrestleTurnServer implements TurnBenchmarkServer {
     public OptionalLong bytesInUse() throws IOException {
         Matcher total = TOTAL.matcher(jcmd("GC.class_histogram"));
         if (!total.find()) {
-            throw new IOException("jcmd does not tell what is in memory");
+            throw new IOException("jcmd did not report the heap usage");
         }
         return OptionalLong.of(Long.parseLong(total.group(1)));
     }

@@ -73,7 +73,7 @@ public final class TurnBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for the servers' data, then the options. */
+    /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
     public static void main(String[] words) throws IOException {
         try {
             List<String> all = List.of(words);
@@ -128,7 +128,7 @@ public final class TurnBench {
         List<CoturnServer> found =
                 CoturnFinder.of(options.peers ? CoturnFinder.usual(path) : List.of(), named, scratch);
         if (found.isEmpty() && options.peers) {
-            System.out.println("no coturn is here: deploy/bench --install");
+            System.out.println("coturn was not found; install it with: deploy/bench --install");
         }
         return found;
     }

@@ -125,7 +125,7 @@ final class TurnLoad implements AutoCloseable {
     /** Counts an unexpected packet. */
     void stray() {
         if (++strays > MAX_STRAY_PACKETS) {
-            failed("the server sends what is neither STUN nor ChannelData");
+            failed("the server sent data that is neither STUN nor ChannelData");
         }
     }
 

@@ -216,13 +216,13 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         } else if (input.indexOf("</stream:stream>") >= 0
                 || input.indexOf("<failure") >= 0
                 || input.length() > MAX_INPUT_CHARS) {
-            found.completeExceptionally(new IOException("the server said " + input));
+            found.completeExceptionally(new IOException("unexpected response from the server: " + input));
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        found.completeExceptionally(new IOException("the server closed the connection; it had said " + input));
+        found.completeExceptionally(new IOException("the server closed the connection after sending " + input));
     }
 
     @Override
@@ -241,7 +241,7 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         } catch (ExecutionException failed) {
             throw new IOException(what + ": " + failed.getCause(), failed);
         } catch (TimeoutException late) {
-            throw new IOException("nothing after " + seconds + " s: " + what, late);
+            throw new IOException("no response within " + seconds + " s: " + what, late);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted: " + what, interrupted);

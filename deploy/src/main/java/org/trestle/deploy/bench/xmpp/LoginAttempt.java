@@ -63,7 +63,7 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
         return started;
     }
 
-    /** Null while the attempt is in progress. */
+    /** Returns the outcome, or null while the attempt is in progress. */
     @Nullable
     Outcome outcome() {
         return outcome;

@@ -35,10 +35,13 @@ final class LoginLoad implements AutoCloseable {
     private static final int ADDRESSES = 4096;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Attempts that one thread keeps open at most. Arrivals beyond this are not made, and lower the reported rate. */
+    /**
+     * The maximum number of login attempts that one thread keeps open. Further attempts are skipped, which lowers the
+     * reported rate.
+     */
     private static final int MAX_OPEN = 7000;
 
-    /** Arrivals that one thread starts before it serves its open connections again. */
+    /** The maximum number of login attempts that one thread starts before it serves its open connections again. */
     private static final int MAX_BURST = 100;
 
     private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(
@@ -48,7 +51,7 @@ final class LoginLoad implements AutoCloseable {
     private final Map<String, byte[]> salted = new ConcurrentHashMap<>();
     private final List<InetSocketAddress> sources = new ArrayList<>();
 
-    /** What happened in one phase. */
+    /** The outcomes and durations of the logins in one phase. */
     static final class Tally {
         final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
         final List<Long> loginNanos = new ArrayList<>();
@@ -112,7 +115,7 @@ final class LoginLoad implements AutoCloseable {
         return total;
     }
 
-    /** The share of one thread in one phase. */
+    /** Generates one thread's part of the logins in one phase. */
     private final class Worker {
         final EventLoop loop;
         final CompletableFuture<Tally> done = new CompletableFuture<>();

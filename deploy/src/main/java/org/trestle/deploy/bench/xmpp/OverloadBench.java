@@ -12,10 +12,12 @@ import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** Measures the peak login rate of one node of three, then offers it a multiple of that rate. */
 public final class OverloadBench {
-    /** The share of the peak that must remain under overload. */
+    /** The fraction of the peak login rate that the node must still complete under overload. */
     private static final double TARGET = 0.7;
 
-    /** Enough to saturate the node, and few enough that it refuses none. */
+    /**
+     * The number of concurrent logins for measuring the peak. It saturates the node, but is too low to cause refusals.
+     */
     private static final int CONCURRENCY = 200;
 
     private static final int ESTABLISHED = 50;
@@ -70,7 +72,7 @@ public final class OverloadBench {
      * @param disconnected established clients that lost their connection
      */
     record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
-        /** The higher of the two measurements, so that a slow first one cannot improve the result. */
+        /** Returns the higher of the two peak measurements, so that a slow first one cannot improve the result. */
         double peak() {
             return Math.max(before.completedPerSecond(), after.completedPerSecond());
         }
@@ -84,7 +86,10 @@ public final class OverloadBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for the nodes' data, then the options. Exits with 1 if a target is missed. */
+    /**
+     * Runs the benchmark and exits with 1 if a target is missed. The arguments are the distribution, a directory for
+     * the nodes' data, and the options.
+     */
     public static void main(String[] words) throws IOException {
         List<String> all = List.of(words);
         Options options;
@@ -116,7 +121,8 @@ public final class OverloadBench {
             List<String> earlier = cluster.logLines();
             Duration third = options.warmUp.dividedBy(3);
             double cold = load.closedLoop(CONCURRENCY, third).completedInTime / (third.toMillis() / 1e3);
-            load.openLoop(options.factor * cold, third); // The JIT compiler must see refusals as well.
+            // The warm-up includes refusals, so that the JIT compiler has compiled that code too.
+            load.openLoop(options.factor * cold, third);
             load.closedLoop(CONCURRENCY, third);
 
             Duration time = options.phase;

@@ -80,7 +80,7 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
             room.occupants().get(i).write(room.leaving(i));
         }
         counter.silence();
-        room.occupants().get(0).write(" "); // Prevents the ping that a client receives after two idle minutes.
+        room.occupants().get(0).write(" "); // This prevents the ping that a client receives after two idle minutes.
         return micros;
     }
 

@@ -81,8 +81,8 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
             ThroughputWorkload.on(load, lane::open);
             for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
                 ThroughputWorkload.after(load, 60);
-                room.occupants()
-                        .forEach(each -> each.write(" ")); // A client that is silent for minutes would be disconnected.
+                // A client that is silent for minutes would be disconnected.
+                room.occupants().forEach(each -> each.write(" "));
             }
             JitWarmUp.await(load, server.processes());
             long before = ThroughputWorkload.on(load, List.of(lane));

@@ -190,7 +190,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         }
         int[] next = {0};
         component.count(messages -> {
-            // The sender of a message is not parsed, so the flows are credited in turn.
+            // The receiver does not parse the sender of a message, so arrivals are assigned to the flows in turn.
             for (int i = 0; i < messages; i++) {
                 lanes.get(next[0]++ % lanes.size()).arrived(1);
             }

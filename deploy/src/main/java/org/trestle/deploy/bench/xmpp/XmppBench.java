@@ -74,7 +74,7 @@ public final class XmppBench {
         }
     }
 
-    /** Arguments: the distribution, a directory for the servers' data, then the options. */
+    /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
     public static void main(String[] words) throws IOException {
         try {
             List<String> all = List.of(words);

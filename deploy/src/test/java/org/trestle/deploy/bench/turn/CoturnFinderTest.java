@@ -64,7 +64,7 @@ final class CoturnFinderTest {
         assertTrue(assertThrows(
                         IllegalArgumentException.class, () -> CoturnFinder.of(List.of(), List.of(other), directory))
                 .getMessage()
-                .contains(other + " is no turnserver"));
+                .contains(other + " is not coturn"));
         Path missing = directory.resolve("missing");
         assertThrows(IllegalArgumentException.class, () -> CoturnFinder.of(List.of(), List.of(missing), directory));
     }
