@@ -11,7 +11,7 @@ const PING = 'urn:xmpp:ping';
 const ROOM = 'http://jabber.org/protocol/muc';
 const SERVICES = 'urn:xmpp:extdisco:2';
 /** The interval between pings to the call bridge, and the time after which an unanswered ping suggests a failure. */
-const PING_MILLIS = 1_000;
+const PING_MILLIS = 1_000, PING_TIMEOUT_MILLIS = 600;
 const JOIN_TIMEOUT_MILLIS = 5_000, RETRY_MILLIS = 400;
 /** How long the page tries to enter a call, and to return to one. */
 const ENTER_LIMIT_MILLIS = 30_000, REJOIN_LIMIT_MILLIS = 180_000;
@@ -55,7 +55,6 @@ export class Call extends EventTarget {
   #inside = false;
   #connected = true;
   #recovering = false;
-  #pingPending = false;
   /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
   #receipt = '';
   /** The join in flight, with the participants announced so far. @type {{named: Set<string>, finish: (failure?: Error) => void} | null} */
@@ -211,7 +210,6 @@ export class Call extends EventTarget {
     }
     this.#stay++;
     this.#inside = true;
-    this.#pingPending = false;
     this.#receipt = joined?.getAttribute('receipt') ?? '';
     this.locked = joined?.getAttribute('locked') === 'true';
     const createMedia = MEDIA_MODES[joined?.getAttribute('mode') ?? 'mesh'];
@@ -271,10 +269,9 @@ export class Call extends EventTarget {
       this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
     }
     if (!this.isSpace || !this.#inside || !this.#connected) return;
-    if (this.#pingPending) this.#rejoinIfMoved();
     const stay = this.#stay;
-    this.#pingPending = true;
-    this.client.ask('get', this.admission.call, xml('ping', PING)).then(() => { this.#pingPending = false; }, (failure) => {
+    const late = setTimeout(() => stay === this.#stay && this.#rejoinIfMoved(), PING_TIMEOUT_MILLIS);
+    this.client.ask('get', this.admission.call, xml('ping', PING)).then(() => clearTimeout(late), (failure) => {
       // A bridge that has restarted does not know its participants (XEP-0410).
       if (stay === this.#stay && this.#inside && failure instanceof XmppError && failure.condition === 'not-acceptable') this.rejoin();
     });

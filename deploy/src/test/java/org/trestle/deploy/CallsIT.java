@@ -91,6 +91,7 @@ final class CallsIT {
                         STEPS,
                         PageScript.run("calls.mjs", Map.of(), actions, words.toArray(String[]::new)),
                         () -> host.log() + spare.log());
+                assertTrue(spare.log().contains("not connected to " + first.address()), spare::log);
             }
             cluster.node(2).awaitLogged("join case=[2-9A-Z-]{7} .* the relays refused .* code 401", Await.TIMEOUT);
         }

@@ -15,6 +15,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,7 +34,7 @@ final class PackageIT {
 
     @BeforeEach
     void copy() throws Exception {
-        Programs.need("dpkg", "adduser", "runuser", "openssl");
+        Programs.need("dpkg", "adduser", "runuser", "openssl", "curl");
         Namespaces network;
         Path place = Files.createTempDirectory("trestle-it-");
         closing.add(() -> Files.delete(place));
@@ -112,6 +113,7 @@ final class PackageIT {
         }
 
         if (booted) {
+            hostsASpace();
             onlyAClusterMemberIsDrained();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
             staysDownWithAWrongOption("trestle", "trestle.conf");
@@ -127,6 +129,32 @@ final class PackageIT {
 
         inside = withoutSystemd;
         tarballRunsWithExistingData("/srv/its data");
+    }
+
+    /** Runs the remaining commands of docs/how-to/spaces.md, and kills the bridge, which systemd must restart. */
+    private void hostsASpace() throws IOException, InterruptedException {
+        runInside("trestle", "bridge", "init");
+        runInside("systemctl", "enable", "--now", "trestle-bridge");
+        assertTrue(runInside("trestle", "space", "add", "Team", "--call-id", "1000")
+                .contains("/join/1000?secret="));
+        awaitBridgeStarts(1);
+        runInside("systemctl", "kill", "--signal=KILL", "trestle-bridge");
+        awaitBridgeStarts(2);
+        String answer =
+                runInside("curl", "--silent", "--insecure", "--data", "call=1000", "https://127.0.0.1:8443/api/join");
+        assertTrue(answer.contains("\"ticket\":"), answer);
+        runInside("systemctl", "stop", "trestle-bridge");
+    }
+
+    private void awaitBridgeStarts(int count) {
+        Supplier<String> journal = () -> {
+            try {
+                return runInside("journalctl", "--unit", "trestle-bridge");
+            } catch (IOException | InterruptedException failed) {
+                throw new AssertionError(failed);
+            }
+        };
+        Await.untilTrue(Await.TIMEOUT, journal, () -> journal.get().split("READY", -1).length > count);
     }
 
     /**

@@ -47,7 +47,7 @@ public final class BridgeMain {
                 return 1;
             }
             Options options = ConfigFile.read(file);
-            Logs.set(NodeConfig.read(options, null).log());
+            Logs.set(NodeConfig.Log.read(options));
             BridgeService bridge = new BridgeService(BridgeConfig.read(options));
             String warning = SecretFileCheck.warning(file);
             if (warning != null) {

@@ -34,6 +34,7 @@ import org.trestle.node.drain.DrainAlarms;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.spaces.SpaceAlarms;
 import org.trestle.node.syslog.Syslog;
 import org.trestle.xmpp.policy.DrainingNodes;
 
@@ -89,6 +90,7 @@ final class NodeMonitoring {
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new DrainAlarms(cluster),
+                        new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
                         new BudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
                         new TaskAlarms(config.node().name(), runtime.metrics),
                         syslog),

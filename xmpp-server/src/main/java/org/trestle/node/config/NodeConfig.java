@@ -63,7 +63,13 @@ public record NodeConfig(
             @Nullable Path certificate,
             @Nullable Path bundle) {}
 
-    public record Log(LogLevel level, LogFormat format) {}
+    public record Log(LogLevel level, LogFormat format) {
+        public static Log read(Options options) throws ConfigurationException {
+            return new Log(
+                    options.choice("trestle.log.level", LogLevel.class),
+                    options.choice("trestle.log.format", LogFormat.class));
+        }
+    }
 
     /** The format of log lines. */
     public enum LogFormat {
@@ -98,9 +104,7 @@ public record NodeConfig(
                 options.keyAndCertificate("trestle.tls."),
                 options.choice("trestle.tls.provider", ServerTls.Provider.class),
                 options.count("trestle.limits.console", 1, 64),
-                new Log(
-                        options.choice("trestle.log.level", LogLevel.class),
-                        options.choice("trestle.log.format", LogFormat.class)));
+                Log.read(options));
     }
 
     private static @Nullable String domain(Options options) throws ConfigurationException {

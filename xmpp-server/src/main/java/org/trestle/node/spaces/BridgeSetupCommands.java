@@ -34,6 +34,10 @@ public final class BridgeSetupCommands implements Capability {
     private static final String SETUP =
             "run \"bridge init\", then start the bridge with: systemctl enable --now trestle-bridge";
 
+    static final String NO_BRIDGE = "nobody can join a space, because no call bridge that hosts spaces is connected";
+    static final String NO_BRIDGE_REMEDY =
+            "if a bridge is configured, read its log with: journalctl -u trestle-bridge; otherwise " + SETUP;
+
     /**
      * The dependencies of the commands.
      *
@@ -104,14 +108,10 @@ public final class BridgeSetupCommands implements Capability {
     public List<Finding> findings() {
         if (!services.cluster().serving()
                 || !services.calls().hosts().available().isEmpty()
-                || services.spaces().list().isEmpty()) {
+                || services.spaces().isEmpty()) {
             return List.of();
         }
-        return List.of(new Finding(
-                Finding.Layer.SERVICE,
-                Set.of(),
-                "nobody can join a space, because no call bridge that hosts spaces is connected",
-                "if a bridge is configured, read its log with: journalctl -u trestle-bridge; otherwise " + SETUP));
+        return List.of(new Finding(Finding.Layer.SERVICE, Set.of(), NO_BRIDGE, NO_BRIDGE_REMEDY));
     }
 
     private List<HostView> status(Request request) {

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +31,8 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.backup.TestBackup;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.SpaceStore;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Iq;
@@ -121,6 +124,16 @@ final class DeletedAccountsTest extends RoomFixture {
         assertRefused(Condition.FORBIDDEN, last(archive(kim, ROOM, "")));
         assertRefused(Condition.REGISTRATION_REQUIRED, enter(kim, "Kim").expect());
         assertEquals(List.of(), tables.rows("of-room.names"));
+    }
+
+    @Test
+    void aNewAccountDoesNotOwnTheSpacesOfADeletedOne() throws Exception {
+        SpaceStore spaces = new SpaceStore(tables, new SecureRandom());
+        await(spaces.add(Map.of(SpaceField.OWNER_JID, KIM), SpaceStore.Generate.NOTHING));
+        assertTrue(spaces.list().get(0).isOwnedBy(KIM));
+        await(accounts.del(KIM));
+        await(accounts.add(KIM, "second", false));
+        assertFalse(spaces.list().get(0).isOwnedBy(KIM));
     }
 
     @Test

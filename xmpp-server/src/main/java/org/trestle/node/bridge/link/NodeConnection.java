@@ -101,7 +101,7 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
         closed = true;
         if (context != null) {
-            context.close(context.voidPromise());
+            context.close();
         }
         events.closed(this, reason);
     }
@@ -110,7 +110,7 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
     public void channelActive(ChannelHandlerContext active) {
         context = active;
         if (closed) {
-            active.close(active.voidPromise());
+            active.close();
         }
         write("<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
                 + " xmlns:stream='http://etherx.jabber.org/streams' " + XmlWriter.attribute("to", domain.domain())

@@ -30,6 +30,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A configured call bridge tries to connect and is refused. */
     public static final String BRIDGE_REFUSED = "xmppRegistrationFailure";
 
+    /** Spaces exist, but no call bridge that hosts spaces has been connected for 30 s. */
+    public static final String SPACES_UNAVAILABLE = "spacesUnavailable";
+
     /** A component that matches no configured call bridge is refused repeatedly. */
     public static final String COMPONENT_REFUSED = "xmppComponentRefused";
 

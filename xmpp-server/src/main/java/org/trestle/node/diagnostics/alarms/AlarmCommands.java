@@ -35,6 +35,7 @@ public final class AlarmCommands implements Capability {
 
     /** For this node, the doctor's own checks report these conditions and also determine their impact. */
     private static final Set<String> COVERED_BY_DOCTOR = Set.of(
+            Alarm.SPACES_UNAVAILABLE,
             Alarm.CERTIFICATE_REFUSED,
             Alarm.DISK_FULL,
             Alarm.DESCRIPTORS_USED,

@@ -243,7 +243,7 @@ public final class JoinRoute implements JsonRoute {
         String id = request.parameter("id");
         String secret = request.parameter("secret");
         String target = "/join";
-        if (id != null && LINK_PART.matcher(id).matches()) {
+        if (id != null && LINK_PART.matcher(id).matches() && !id.startsWith(".")) {
             target += "/" + id + (secret != null && LINK_PART.matcher(secret).matches() ? "?secret=" + secret : "");
         }
         return HttpAnswer.empty(HttpResponseStatus.FOUND).with(HttpHeaderNames.LOCATION, target);

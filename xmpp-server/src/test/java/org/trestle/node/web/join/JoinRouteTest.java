@@ -30,6 +30,8 @@ import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.web.TestHttpServer;
 import org.trestle.xmpp.feature.calls.SpaceFixture;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -166,6 +168,56 @@ final class JoinRouteTest {
         assertEquals(before, asked.size());
         nanos.addAndGet(JoinRateLimiter.FAILED_PER_ADDRESS.recovery().toNanos());
         assertEquals(200, join("88412207", "open").statusCode());
+    }
+
+    private Space addSpace() {
+        return spaces.add(
+                Map.of(SpaceField.CALL_ID, "1000", SpaceField.PASSCODE, "2468", SpaceField.SECRET, "link-secret"));
+    }
+
+    @Test
+    void aSpaceIssuesATicketWithoutAskingTheBridges() throws Exception {
+        Space space = addSpace();
+        assertEquals(503, join("1000", "2468").statusCode());
+        spaces.connectHost("cb3");
+        for (String form : List.of("call=1000&passcode=2468", "call=1000&secret=link-secret")) {
+            HttpResponse<String> answer = listener.post("/api/join", form);
+            assertTrue(answer.body().matches("(?s).*@cb3.example.com.*\"ticket\":\".+"), answer.body());
+        }
+        assertEquals(List.of(), asked);
+        SpaceFixture.await(spaces.calls.start(space.id()).thenCompose(call -> spaces.calls.lock(call, true)));
+        assertEquals(423, join("1000", "2468").statusCode());
+        assertEquals(404, join("1000", "1357").statusCode());
+        assertEquals(2, accounts.list().size());
+        assertEquals(200, join("88412207", "open").statusCode(), "a third-party bridge works beside the spaces");
+    }
+
+    /** A silent third-party bridge turns every refusal into status 503, which must not exempt guesses from the limit. */
+    @Test
+    void guessesAtSpacesAreLimitedEvenIfABridgeIsSilent() throws Exception {
+        addSpace();
+        spaces.connectHost("cb3");
+        host = join -> refused(Condition.RECIPIENT_UNAVAILABLE);
+        List<String> guesses = List.of("call=1000&passcode=1", "call=1000&secret=wrong", "call=1001");
+        for (int i = 0; i < JoinRateLimiter.FAILED_PER_ADDRESS.failures(); i++) {
+            assertEquals(503, listener.post("/api/join", guesses.get(i % 3)).statusCode());
+        }
+        assertEquals(429, join("1000", "2468").statusCode());
+    }
+
+    @Test
+    void oldInvitationsRedirectOnlyToTheJoinPage() throws Exception {
+        Map<String, String> targets = Map.of(
+                "?secret=a.b_c&id=1000", "/join/1000?secret=a.b_c",
+                "?id=1000&secret=a%0D%0Ab", "/join/1000",
+                "?id=%2F%2Fexample.org", "/join",
+                "?id=..", "/join",
+                "", "/join");
+        for (Map.Entry<String, String> target : targets.entrySet()) {
+            assertEquals(
+                    List.of(target.getValue()),
+                    listener.get("/invited.sf" + target.getKey()).headers().allValues("location"));
+        }
     }
 
     @Test

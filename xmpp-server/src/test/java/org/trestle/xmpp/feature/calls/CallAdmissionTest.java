@@ -1,0 +1,152 @@
+package org.trestle.xmpp.feature.calls;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.xmpp.feature.calls.SpaceFixture.await;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult.Admitted;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult.Denied;
+import org.trestle.xmpp.feature.calls.live.AdmissionResult.Reason;
+import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
+import org.trestle.xmpp.feature.calls.live.CallAdmission.JoinCredentials;
+import org.trestle.xmpp.feature.calls.live.LiveCall;
+import org.trestle.xmpp.feature.calls.space.GuestPolicy;
+import org.trestle.xmpp.feature.calls.space.Space;
+import org.trestle.xmpp.feature.calls.space.SpaceField;
+import org.trestle.xmpp.feature.calls.space.SpaceStore.Generate;
+
+final class CallAdmissionTest {
+    private static final String OWNER = "alice@example.com";
+    private static final String GUEST = "guest1@example.com";
+    private static final String LINK = "link-secret";
+
+    private final SpaceFixture cluster = new SpaceFixture();
+    private Space space;
+
+    @BeforeEach
+    void addSpace() {
+        await(cluster.tables()
+                .commit(Change.of().put("users", OWNER, new byte[0]).build()));
+        space = cluster.add(Map.of(SpaceField.PASSCODE, "2468", SpaceField.SECRET, LINK, SpaceField.OWNER_JID, OWNER));
+        cluster.connectHost("cb1");
+    }
+
+    private boolean accepts(String passcode, String secret, @Nullable String user) {
+        return cluster.admission.objection(space, new JoinCredentials("1", passcode, secret), user) == null;
+    }
+
+    private static Admitted admitted(CompletionStage<AdmissionResult> result) {
+        return assertInstanceOf(Admitted.class, await(result));
+    }
+
+    private static Reason denied(CompletionStage<AdmissionResult> result) {
+        return assertInstanceOf(Denied.class, await(result)).reason();
+    }
+
+    private LiveCall call() {
+        return Objects.requireNonNull(cluster.calls.inSpace(space.id()));
+    }
+
+    private String secretOf(String bridge) {
+        return Objects.requireNonNull(cluster.callBridges.find(bridge)).secret().reveal();
+    }
+
+    private String receipt(Admitted admitted) {
+        return Objects.requireNonNull(AdmissionTicket.verify(admitted.ticket(), this::secretOf))
+                .receipt()
+                .sign(secretOf("cb1"));
+    }
+
+    @Test
+    void onlyTheOwnerNeedsNeitherPasscodeNorLink() {
+        assertTrue(accepts("٢٤٦٨", "", null) && accepts("", LINK, null) && accepts("", "", OWNER));
+        assertTrue(!accepts("", "", null) && !accepts("1357", "", "bob@example.com") && !accepts("", "2468", null));
+        space = await(
+                cluster.spaces.change(space.id(), Map.of(SpaceField.NON_MEMBER_ACCESS, "false"), Generate.NOTHING));
+        assertTrue(accepts("", "", OWNER) && !accepts("2468", "", "bob@example.com") && !accepts("", LINK, null));
+    }
+
+    @Test
+    void thePolicyTurnsOffEachWayOfJoining() {
+        await(cluster.policy.change(Map.of(GuestPolicy.ID_ENTRY_MODE, "disabled")));
+        assertTrue(!accepts("2468", "", null) && accepts("", LINK, null) && accepts("2468", "", "bob@example.com"));
+        await(cluster.policy.change(Map.of(GuestPolicy.ID_ENTRY_MODE, "", GuestPolicy.ALLOW_WEBLINK_ACCESS, "false")));
+        assertTrue(accepts("2468", "", null) && !accepts("", LINK, null));
+    }
+
+    @Test
+    void theIdOfASpaceIsAcceptedOnlyInALink() {
+        assertNull(cluster.admission.find(new JoinCredentials(space.id(), "2468", "")));
+        assertEquals(space, cluster.admission.find(new JoinCredentials(space.id(), "", LINK)));
+    }
+
+    @Test
+    void aLockedCallAdmitsOnlyTheOwnerAndThoseWhoHaveEntered() {
+        Admitted early = admitted(cluster.admission.admit(space, GUEST));
+        await(cluster.calls.lock(call(), true));
+        assertEquals(Reason.LOCKED, denied(cluster.admission.admit(space, "guest2@example.com")));
+        assertEquals(Reason.LOCKED, denied(cluster.admission.renew(early.ticket(), GUEST)));
+        admitted(cluster.admission.admit(space, OWNER));
+        assertEquals(
+                early.nickname(),
+                admitted(cluster.admission.renew(receipt(early), GUEST)).nickname());
+    }
+
+    @Test
+    void aReceiptIsUselessToOthersAfterARemovalAndInALaterCall() {
+        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(receipt, "guest2@example.com")));
+        await(cluster.calls.update(call(), call -> call.withRemoved(GUEST)));
+        assertEquals(Reason.REMOVED, denied(cluster.admission.renew(receipt, GUEST)));
+        await(cluster.calls.end(call()));
+        admitted(cluster.admission.admit(space, OWNER));
+        assertEquals(Reason.ENDED, denied(cluster.admission.renew(receipt, GUEST)));
+    }
+
+    @Test
+    void anExpiredTicketIsNotRenewed() {
+        Admitted admitted = admitted(cluster.admission.admit(space, GUEST));
+        cluster.now = cluster.now.plus(AdmissionTicket.LIFETIME).plusSeconds(1);
+        assertEquals(Reason.CREDENTIALS, denied(cluster.admission.renew(admitted.ticket(), GUEST)));
+    }
+
+    @Test
+    void aFullCallStillAdmitsAReturningParticipant() {
+        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        LiveCall.Member member = new LiveCall.Member(GUEST, "Guest", false);
+        await(cluster.calls.update(call(), call -> call.withMembers(Collections.nCopies(6, member), cluster.now)));
+        assertEquals(Reason.FULL, denied(cluster.admission.admit(space, "guest2@example.com")));
+        admitted(cluster.admission.renew(receipt, GUEST));
+    }
+
+    @Test
+    void aDamagedTicketNeverChangesItsMeaning() {
+        String text = admitted(cluster.admission.admit(space, GUEST)).ticket();
+        String secret = secretOf("cb1");
+        AdmissionTicket original = AdmissionTicket.verify(text, name -> secret);
+        assertNotNull(original);
+        assertNull(AdmissionTicket.verify(text, name -> "another secret"));
+        Random random = new Random(29);
+        for (int i = 0; i < 5000; i++) {
+            StringBuilder damaged = new StringBuilder(text);
+            damaged.setCharAt(random.nextInt(text.length()), (char) random.nextInt(128));
+            damaged.setLength(random.nextBoolean() ? text.length() : random.nextInt(text.length()));
+            // Base64 has several spellings of its last character, which decode to the same ticket.
+            AdmissionTicket decoded = AdmissionTicket.verify(damaged.toString(), name -> secret);
+            assertTrue(decoded == null || decoded.equals(original), damaged::toString);
+        }
+    }
+}
