@@ -3,7 +3,7 @@ import {afterPaint, byId, el, fill} from '../shared/dom.js';
 import {showLogin} from './login.js';
 import {brand} from '../shared/components.js';
 import {hasText, t, loadTexts} from '../shared/i18n.js';
-import {logOut, currentUser} from './api.js';
+import {currentUser, logOut, query} from './api.js';
 
 const top = byId('top');
 const page = byId('page');
@@ -34,6 +34,9 @@ function renderHeader() {
       el('button', {class: 'button little', onclick: endSession}, t('logout')),
       el('nav', {class: 'nav', 'aria-label': t('pages')}, ...TABS.map(([href, text]) => el('a', {href}, t(text))))));
   top.hidden = false;
+  // Several pages act on "this node", so the header names it. If the queries fail, it keeps the host name.
+  Promise.all([query('xmpp cluster status'), query('xmpp')]).then(([{peers, self}, {domain}]) =>
+    showLocation(peers.find((/** @type {import('./api-types.js').Peer} */ peer) => peer.id === self)?.name ?? self, domain), () => {});
 }
 
 /**
@@ -86,12 +89,11 @@ async function show() {
 async function route() {
   closeView();
   view = new AbortController();
-  const [path, query = ''] = location.hash.slice(1).split('?');
+  const [path, search = ''] = location.hash.slice(1).split('?');
   for (const link of top.querySelectorAll('.nav a')) {
     link.removeAttribute('aria-current');
     if (link.getAttribute('href') === `#/${path.startsWith('/do/') ? 'commands' : path.split('/')[1] ?? ''}`) {
       link.setAttribute('aria-current', 'page');
-      link.scrollIntoView({block: 'nearest', inline: 'center'});
     }
   }
   const {signal} = view;
@@ -99,12 +101,12 @@ async function route() {
   if (management) {
     const [module] = await Promise.all([management(), hasText('read-only') || loadTexts('/admin/manage')]);
     if (signal.aborted) return;
-    module.show({page, params: new URLSearchParams(query), signal});
+    module.show({page, params: new URLSearchParams(search), signal});
     focusOn(page);
   } else if (path.startsWith('/do/') || path === '/commands') {
     const {showCommand, showCommands} = await import('./commands/command-form.js');
     const shown = path === '/commands' ? showCommands(page)
-      : showCommand(page, decodeURIComponent(path.slice('/do/'.length)).replaceAll('/', ' '), new URLSearchParams(query));
+      : showCommand(page, decodeURIComponent(path.slice('/do/'.length)).replaceAll('/', ' '), new URLSearchParams(search));
     await shown;
     if (!signal.aborted) focusOn(page);
   } else if (path === '/doctor') {

@@ -73,6 +73,8 @@ final class ConsolePagesIT {
         node.start();
         node.awaitConsole();
         node.command("xmpp", "domain", TestCluster.DOMAIN);
+        // The connection test of a call bridge looks up SRV records, and these queries must stay on this host.
+        node.command("dns", "add", "forwardzone", ".", "127.0.0.1");
         node.command("xmpp", "multi_domain", "add", "example.net");
         for (String command : List.of(
                 "user add admin admin",

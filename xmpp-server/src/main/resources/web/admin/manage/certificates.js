@@ -2,9 +2,10 @@
 import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatDate, formatList, formatSeconds, t} from '../../shared/i18n.js';
-import {query} from '../api.js';
+import {execute, query} from '../api.js';
 import {uploadCertificate} from './certificate-upload.js';
-import {button, facts, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
+import {formDialog} from './ui/dialogs.js';
+import {button, card, facts, fileName, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
 import {loader} from './ui/loader.js';
 import {recordTable} from './ui/table.js';
 
@@ -15,16 +16,32 @@ import {recordTable} from './ui/table.js';
 
 /** A certificate expires soon within this time or within a quarter of its lifetime, whichever is shorter, as for the alarm. */
 const WARNING_MILLIS = 30 * 86_400_000;
+const ORDER_TIMEOUT_MILLIS = 600_000;
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const list = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki usage'),
     render: ({certificates}) => (certificates.length ? certificates.map(certificateCard) : [emptyState(t('nothing'))])});
+  /** @type {ReturnType<typeof loader>} */
+  const acme = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki acme status'),
+    render: (status) => [status.enabled && acmeCard(status, () => renew().then(acme.refresh).then(list.refresh))]});
   showPage(view, {title: t('nav.certificates'), lead: t('certificates.lead'), actions: [
     el('a', {class: 'button', href: '#/do/pki/list'}, t('certificates.files')),
     ...forAdmins(button(t('certificate.upload'), () => uploadCertificate(summary).then(list.refresh), 'main'))]},
-  list.element);
+  list.element, acme.element);
 }
+
+/**
+ * @param {{directory: string, wanted: string[], renewal?: string, problem?: string}} status the result of `pki acme status`
+ * @param {() => unknown} onRenew
+ */
+const acmeCard = ({directory, wanted, renewal, problem}, onRenew) => card(t('acme'),
+  facts([t('acme.directory'), identifier(directory)], [t('certificate.names'), identifier(wanted.join(', '))], [t('acme.renewal'), renewal ? formatDate(renewal) : null]),
+  warnings(problem ? [problem] : []),
+  ...forAdmins(el('div', {class: 'actions'}, button(t('acme.renew'), onRenew, 'little'))));
+
+const renew = () => formDialog({title: t('acme.renew'), submit: t('acme.renew'), success: t('certificate.installed'),
+  parts: [el('p', {}, t('acme.renew.effect'))], run: () => execute('pki acme renew', {}, ORDER_TIMEOUT_MILLIS)});
 
 /** @param {Certificate} certificate */
 function validity({validFrom, validUntil}) {
@@ -45,7 +62,7 @@ function certificateCard(certificate) {
   /** @type {Map<string, Use[]>} The uses that differ only in their node. */
   const groups = new Map();
   for (const use of certificate.uses) {
-    const key = JSON.stringify([use.service, use.domain, use.file]);
+    const key = JSON.stringify([use.service, use.domain, use.file.split('/').at(-1)]);
     groups.set(key, [...groups.get(key) ?? [], use]);
   }
   return el('section', {class: 'card certificate'},
@@ -54,7 +71,7 @@ function certificateCard(certificate) {
       recordTable({label: t('certificate.uses'), columns: [
         {name: t('certificate.uses'), cell: ([use]) => t(`certificate.use.${use.service}`, {domain: use.domain ?? ''})},
         {name: t('nodes'), cell: (uses) => formatList(uses.map((use) => use.node))},
-        {name: t('file'), cell: ([use]) => identifier(use.file)}]}, [...groups.values()]),
+        {name: t('file'), cell: ([use]) => fileName(use.file)}]}, [...groups.values()]),
       el('p', {class: 'fingerprint soft'}, identifier(`SHA-256 ${certificate.sha256}`))),
     warnings(certificate.problems ?? []));
 }

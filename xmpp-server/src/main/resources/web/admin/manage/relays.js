@@ -7,7 +7,7 @@ import {outcomeBadge} from './probe-result.js';
 import {refusalsCard} from './refusals.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
 import {textField} from './ui/fields.js';
-import {button, card, facts, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
+import {button, card, facts, fileName, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
 import {loader} from './ui/loader.js';
 import {recordTable} from './ui/table.js';
 
@@ -86,7 +86,7 @@ function ownRelay(relay, refresh) {
   return [
     facts([t('state'), running ? statusBadge('well', t('relay.running')) : english(relay.status)], [t('address'), optional(relay.relayAddress)],
       [t('relay.public'), optional(relay.publicIp)], [t('relay.range'), optional(relay.relayPorts)], [t('relay.tls-name'), optional(relay.tlsName)],
-      [t('relay.realm'), optional(relay.realm)], [t('certificate'), el('a', {href: '#/certificates'}, identifier(relay.certificate))]),
+      [t('relay.realm'), optional(relay.realm)], [t('certificate'), el('a', {href: '#/certificates'}, fileName(relay.certificate))]),
     warnings(relay.tlsAdvice ? [relay.tlsAdvice] : []),
     ...forAdmins(el('div', {class: 'actions'},
       button(t('relay.public.set'), () => setPublicAddress(relay.publicIp).then(refresh), 'little'),

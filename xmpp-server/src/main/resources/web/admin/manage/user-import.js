@@ -94,7 +94,7 @@ async function trackProgress(progress, expected, signal) {
 /** @param {Report} report */
 const counts = (report) => el('dl', {class: 'busy'},
   .../** @type {const} */ ([['add', report.added], ['update', report.updated], ['unchanged', report.unchanged], ['refuse', report.refused]])
-    .map(([action, count]) => el('div', {}, el('dt', {}, t(`import.${action}`)), el('dd', {}, formatNumber(count)))));
+    .map(([action, count]) => el('div', {}, el('dt', {}, t(`import.${action}.count`)), el('dd', {}, formatNumber(count)))));
 
 /**
  * @param {DryRun} dryRun
@@ -118,8 +118,9 @@ function renderPreview(dryRun, signal, start) {
   return card(t('import.preview'),
     el('p', {class: 'soft', role: 'status'}, t('import.columns', {address: addressColumn, password: passwordColumn}), ' ',
       headingLine ? t('import.heading', {number: headingLine}) : t('import.no-heading')),
-    counts(dryRun), list.element,
+    counts(dryRun),
     changes ? el('div', {class: 'actions'}, button(t('import.start', {count: formatNumber(changes)}), start, 'main'),
       dryRun.refused > 0 && el('span', {class: 'sign care small'}, t('import.skips')))
-      : el('p', {class: 'sign rest'}, t('import.nothing')));
+      : el('p', {class: 'sign rest'}, t('import.nothing')),
+    list.element);
 }

@@ -108,6 +108,7 @@ export async function formDialog({title, parts, submit, run, success, renderResu
       const notice = errorNotice(t('not-done'), failure, t('change.no-response'));
       if (dialog.open) fill(error, notice);
       else messageDialog(title, notice);
+      go.scrollIntoView({block: 'nearest'});
     }
     setBusy(false);
   }

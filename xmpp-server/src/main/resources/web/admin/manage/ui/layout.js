@@ -53,6 +53,12 @@ export const forAdmins = (...parts) => (readOnly ? [] : parts);
  */
 export const identifier = (text) => el('bdi', {class: 'identifier', dir: 'ltr'}, text);
 
+/**
+ * Shows a file's name, with its directory in a tooltip.
+ * @param {string} path
+ */
+export const fileName = (path) => el('span', {title: path}, identifier(path.slice(path.lastIndexOf('/') + 1)));
+
 /** @param {string | undefined} at */
 export const time = (at) => (at ? el('time', {datetime: at, title: at}, formatTime(at)) : null);
 

@@ -1,0 +1,47 @@
+// Takes the screenshots of docs/how-to/web-console.md. Usage, while deploy/quickstart runs and has some users, rooms and spaces:
+// PASSWORD=... node console-pictures.mjs https://127.0.0.1:8443/ ../../../../docs/pictures
+// Afterwards, reduce their size with "pngquant --force --ext .png 64 console-*.png".
+import { launch } from "./chromium.mjs";
+import { logIn, PHONE } from "./console-user.mjs";
+
+const [address, directory] = process.argv.slice(2);
+const WIDTH = 1120, MAX_HEIGHT = 640;
+const setup = { browser: await launch(), address, problems: [] };
+
+async function open(page, path) {
+  await page.goto(`${address}#/${path}`);
+  await page.reload();
+  await page.waitForFunction(() => document.querySelector(".manage h1") && !document.querySelector("[aria-busy]"));
+}
+
+const { page } = await logIn(setup, "admin", { viewport: { width: WIDTH, height: MAX_HEIGHT } });
+
+/** Takes the top of the page, without empty space below its content. */
+async function take(name) {
+  const content = await page.locator(".manage > :visible").last().boundingBox();
+  const height = Math.min(MAX_HEIGHT, content.y + content.height + 24);
+  await page.screenshot({ path: `${directory}/console-${name}.png`, clip: { x: 0, y: 0, width: WIDTH, height } });
+}
+
+for (const name of ["users", "sessions", "spaces", "rooms", "bridges", "relays", "certificates"]) {
+  await open(page, name);
+  await take(name);
+}
+
+await open(page, "users/import");
+const csv = "Email,Password\nalice@example.com,one\nnora@example.com,two\nomar@example.org,three\npriya@example.com,four\n";
+await page.getByLabel("CSV file").setInputFiles({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(csv) });
+await page.getByRole("table").waitFor();
+await page.locator(".card").last().screenshot({ path: `${directory}/console-import.png` });
+
+await page.goto(`${address}#/`);
+await page.getByText("15 minutes").click();
+await page.waitForFunction(() => document.querySelectorAll("#chart-logins .time-label").length === 3);
+await page.locator(".card:has(.rates)").screenshot({ path: `${directory}/console-charts.png` });
+
+for (const [name, path, options] of [["phone", "users", {}], ["phone-arabic-dark", "spaces", { locale: "ar", colorScheme: "dark" }]]) {
+  const phone = (await logIn(setup, "admin", { viewport: PHONE, ...options })).page;
+  await open(phone, path);
+  await phone.screenshot({ path: `${directory}/console-${name}.png` });
+}
+await setup.browser.close();
