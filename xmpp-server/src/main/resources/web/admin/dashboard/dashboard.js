@@ -1,6 +1,7 @@
 // The cluster dashboard, which polls the node while the page is visible.
 import {bridges, log, relays, sessions} from './cards.js';
 import {activityCharts} from './charts.js';
+import {edgesCard} from './edges.js';
 import {el, fill, fillIfChanged} from '../../shared/dom.js';
 import {commandLine, english} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
@@ -29,7 +30,7 @@ export async function showDashboard(page, signal, tell) {
   document.title = 'Trestle';
   /** @type {DashboardData | null} */
   let seen = null;
-  const places = build(page, activityCharts(signal, () => seen?.terms.map((term) => term.from) ?? []));
+  const places = build(page, activityCharts(signal, () => seen?.terms.map((term) => term.from) ?? []), edgesCard(signal));
   const draw = () => {
     if (seen && !signal.aborted) {
       tell(ownName(seen), seen.domain);
@@ -120,8 +121,9 @@ async function rest(known) {
 /**
  * @param {HTMLElement} page
  * @param {ReturnType<typeof activityCharts>} charts
+ * @param {HTMLElement} edges
  */
-function build(page, charts) {
+function build(page, charts, edges) {
   /**
    * @param {string} title
    * @param {string} width
@@ -138,6 +140,7 @@ function build(page, charts) {
     el('div', {class: 'board wide'},
       el('section', {class: 'five first'}, places.headline, places.verdict, places.busy, places.steps),
       el('figure', {class: 'drawing seven'}, places.drawing, places.caption, places.facts),
+      edges,
       card('bridges', 'seven', places.bridges, 'bridges'), card('elections', 'five', places.terms, 'do/xmpp/cluster/journal'),
       card('sessions', 'five', places.sessions, 'sessions'), card('relays', 'seven', places.relays, 'relays'),
       el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
