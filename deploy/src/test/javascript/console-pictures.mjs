@@ -29,7 +29,7 @@ for (const name of ["users", "sessions", "spaces", "rooms", "bridges", "relays",
 }
 
 await open(page, "users/import");
-const csv = "Email,Password\nalice@example.com,one\nnora@example.com,two\nomar@example.org,three\npriya@example.com,four\n";
+const csv = "Email,Password\nalice@trestle.test,one\nnora@trestle.test,two\nomar@example.org,three\npriya@trestle.test,four\n";
 await page.getByLabel("CSV file").setInputFiles({ name: "users.csv", mimeType: "text/csv", buffer: Buffer.from(csv) });
 await page.getByRole("table").waitFor();
 await page.locator(".card").last().screenshot({ path: `${directory}/console-import.png` });

@@ -2,6 +2,7 @@
 // Usage: node console.mjs ADDRESS [DIRECTORY FOR SCREENSHOTS], with PASSWORD and FILES (a directory of keys) in the environment.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";
 
@@ -242,7 +243,32 @@ async function spaces() {
   await button("Invitation: Weekly planning").click();
   await dialog.getByText("/join/5000?secret=").waitFor();
   await finish("Close");
+  await text("Nobody can join");
+  await request("START THE BRIDGE");
+}
+
+async function liveCall() {
+  await request("EXPECT THE BRIDGE");
+  await open("Spaces");
+  const guest = await page.context().newPage();
+  await guest.goto(`${address}join/5000`);
+  await guest.locator("#passcode").fill("2468");
+  await guest.locator("#name").fill("Zo\u00eb");
+  await guest.keyboard.press("Enter");
+  await guest.getByRole("heading", { name: "Nobody else is here yet" }).waitFor();
+  await page.bringToFront();
+  await button("Lock: Weekly planning").click();
+  await button("Unlock: Weekly planning").waitFor();
+  await guest.getByText("Locked", { exact: true }).waitFor();
   await picture("spaces");
+  await button("Participants: Weekly planning").click();
+  await dialog.getByText("Zo\u00eb").waitFor();
+  await finish("Close");
+  await button("End call: Weekly planning").click();
+  await finish("End call");
+  await guest.getByRole("heading", { name: "The call has ended" }).waitFor();
+  await guest.close();
+  await text("No call is in progress");
 }
 
 async function log() {
@@ -269,6 +295,22 @@ async function charts() {
   await picture("dashboard");
   await chart.press("Home");
   assert.equal(await chart.getAttribute("aria-valuenow"), "0");
+}
+
+/** The node has no edge, so the page gets the response that DialoguesTest verifies for the command. */
+async function edges() {
+  assert.equal(await page.getByRole("heading", { name: "Edges" }).count(), 0);
+  const dialogue = readFileSync("../../../../xmpp-server/src/test/dialogues/console/edge.txt", "utf8");
+  const status = JSON.parse(dialogue.match(/^\{"edges":\[\{.*/m)[0]);
+  status.unresponsiveNodes = [];
+  const [edge] = status.edges;
+  edge.tunnels = [{ ...edge.tunnels[0], up: true }, { node: "node2", up: false, lastError: "connection refused" }];
+  await page.route("**/api/v2/edge/status", (route) => route.fulfill({ json: status }));
+  await page.reload();
+  await row(edge.name).getByText("1 of 2 up").waitFor();
+  await text(`From node2 to ${edge.name}: connection refused`);
+  await open("Certificates");
+  await row(status.published[0].name).waitFor();
 }
 
 async function lostConnection() {
@@ -326,7 +368,7 @@ async function languagesOnAPhone() {
 }
 
 for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, relays, spaces, log, lostConnection,
-  certificates, readOnlyAccount, languagesOnAPhone, charts]) {
+  certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edges]) {
   try {
     await step();
     assert.deepEqual(setup.problems.splice(0), []);

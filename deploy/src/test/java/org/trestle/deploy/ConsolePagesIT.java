@@ -51,15 +51,16 @@ final class ConsolePagesIT {
                         .makeInstant();
             }
             try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk");
+                    BridgeProcess host = new BridgeProcess(node, "host", "", List.of());
                     TestComponent bridge = TestComponent.connect(cluster.components(1), "cb1.trestle.test", secret)) {
                 List<String> steps = PageScript.run(
                         "console.mjs",
                         Map.of("PASSWORD", PASSWORD, "FILES", files.toString()),
-                        checks(node, bob, alice.get(SESSIONS - 1)),
+                        checks(node, host, bob, alice.get(SESSIONS - 1)),
                         "https://" + node.address() + ":" + node.sharedPort() + "/");
                 assertEquals(
                         "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges relays spaces log "
-                                + "lostConnection certificates readOnlyAccount languagesOnAPhone charts",
+                                + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edges",
                         String.join(" ", steps),
                         bridge::toString);
             }
@@ -86,23 +87,30 @@ final class ConsolePagesIT {
         return node;
     }
 
-    private static Map<String, PageScript.Action> checks(NodeProcess node, TestClient bob, TestClient lastDevice) {
+    private static Map<String, PageScript.Action> checks(
+            NodeProcess node, BridgeProcess host, TestClient bob, TestClient lastDevice) {
         return Map.of(
-                "EXPECT 2 USERS", () -> assertEquals(2, users(node)),
-                "EXPECT 62 USERS", () -> assertEquals(62, users(node)),
+                "START THE BRIDGE",
+                host::start,
+                "EXPECT THE BRIDGE",
+                host::awaitReady,
+                "EXPECT 2 USERS",
+                () -> assertEquals(2, users(node)),
+                "EXPECT 62 USERS",
+                () -> assertEquals(62, users(node)),
                 "EXPECT CAROL LOGS IN",
-                        () -> TestClient.login(node, "carol", "carol's #1 password", "desk")
-                                .close(),
+                () -> TestClient.login(node, "carol", "carol's #1 password", "desk")
+                        .close(),
                 "EXPECT BOB IS LOCKED OUT",
-                        () -> {
-                            assertEnded(bob);
-                            assertThrows(
-                                    SASLErrorException.class, () -> TestClient.login(node, "bob", PASSWORD, "desk"));
-                        },
+                () -> {
+                    assertEnded(bob);
+                    assertThrows(SASLErrorException.class, () -> TestClient.login(node, "bob", PASSWORD, "desk"));
+                },
                 "EXPECT BOB LOGS IN",
-                        () -> TestClient.login(node, "bob", "bob's new password", "desk")
-                                .close(),
-                "EXPECT DEVICE24 IS DISCONNECTED", () -> assertEnded(lastDevice));
+                () -> TestClient.login(node, "bob", "bob's new password", "desk")
+                        .close(),
+                "EXPECT DEVICE24 IS DISCONNECTED",
+                () -> assertEnded(lastDevice));
     }
 
     private static long users(NodeProcess node) {

@@ -12,8 +12,8 @@ import {fieldOf, isDangerous, isSecretFile, parametersOf, toCommandLine, command
  * @typedef {import('./definitions.js').Parameter} Parameter
  */
 
-/** @param {CommandDefinition} verb */
-const address = (verb) => `#/do/${verb.words.replaceAll(' ', '/')}`;
+/** @param {CommandDefinition} definition */
+const address = (definition) => `#/do/${definition.words.replaceAll(' ', '/')}`;
 
 /** @param {HTMLElement} page */
 export async function showCommands(page) {
@@ -23,8 +23,8 @@ export async function showCommands(page) {
   const word = el('input', {id: 'word', type: 'search', autocomplete: 'off', placeholder: 'callbridge', oninput: () => show()});
   function show() {
     const wanted = word.value.trim().toLowerCase().split(/\s+/);
-    const near = all.filter((verb) => wanted.every((each) => `${verb.words} ${verb.summary}`.toLowerCase().includes(each)));
-    fill(found, ...near.map((verb) => el('li', {}, el('a', {href: address(verb)}, el('code', {}, verb.words), el('span', {class: 'soft small'}, english(verb.summary))))),
+    const near = all.filter((definition) => wanted.every((each) => `${definition.words} ${definition.summary}`.toLowerCase().includes(each)));
+    fill(found, ...near.map((definition) => el('li', {}, el('a', {href: address(definition)}, el('code', {}, definition.words), el('span', {class: 'soft small'}, english(definition.summary))))),
       near.length ? null : el('li', {class: 'soft'}, t('commands.none')));
   }
   show();
@@ -40,22 +40,22 @@ export async function showCommands(page) {
  */
 export async function showCommand(page, words, given) {
   const all = await commandDefinitions();
-  const verb = all.find((each) => each.words === words);
-  if (!verb) return showCommands(page);
+  const definition = all.find((each) => each.words === words);
+  if (!definition) return showCommands(page);
   document.title = `${words} · Trestle`;
-  const inputs = parametersOf(verb).map((parameter) => input(parameter, given.get(fieldOf(parameter)) ?? ''));
+  const inputs = parametersOf(definition).map((parameter) => input(parameter, given.get(fieldOf(parameter)) ?? ''));
   const answer = el('div', {class: 'answer', 'aria-live': 'polite'});
   const line = el('div');
-  const go = el('button', {class: `button ${verb.right === 'look' ? '' : 'main'}`}, t(verb.right === 'look' ? 'show' : 'run'));
+  const go = el('button', {class: `button ${definition.right === 'look' ? '' : 'main'}`}, t(definition.right === 'look' ? 'show' : 'run'));
 
   async function run() {
     go.disabled = true;
     answer.setAttribute('aria-busy', 'true');
     try {
       const fields = await values(inputs);
-      fill(line, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(verb ?? all[0], fields)));
-      if (verb && (!isDangerous(verb, fields) || (await confirmCommand(verb, fields)))) {
-        const result = await (verb.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields));
+      fill(line, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(definition ?? all[0], fields)));
+      if (definition && (!isDangerous(definition, fields) || (await confirmCommand(definition, fields)))) {
+        const result = await (definition.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields));
         fill(answer, ...notesOf(result).map((note) => el('p', {class: 'notice care'}, english(note))), renderResult(result));
       }
     } catch (refused) {
@@ -68,16 +68,16 @@ export async function showCommand(page, words, given) {
   }
 
   const group = words.split(' ').slice(0, -1).join(' ');
-  const near = all.filter((each) => each !== verb && group.includes(' ') && each.words.startsWith(`${group} `));
+  const near = all.filter((each) => each !== definition && group.includes(' ') && each.words.startsWith(`${group} `));
   fill(page, el('div', {class: 'sheet wide'},
     el('p', {class: 'small'}, el('a', {href: '#/commands'}, t('commands.all'))),
-    el('h1', {tabindex: '-1', dir: 'ltr'}, words), el('p', {class: 'lead'}, english(verb.summary)),
+    el('h1', {tabindex: '-1', dir: 'ltr'}, words), el('p', {class: 'lead'}, english(definition.summary)),
     el('form', {class: 'form', onsubmit: (/** @type {Event} */ event) => { event.preventDefault(); run(); }},
       ...inputs.map((each) => each.field), el('div', {class: 'actions'}, go)),
     answer, line,
     near.length ? el('nav', {class: 'near', 'aria-label': t('commands.near')},
       ...near.map((each) => el('a', {class: 'button little', href: address(each), title: each.summary}, each.words.slice(group.length + 1)))) : null));
-  if (verb.right === 'look' && verb.arguments.every((each) => !each.required)) await run();
+  if (definition.right === 'look' && definition.arguments.every((each) => !each.required)) await run();
 }
 
 /** @param {Record<string, unknown>} fields */

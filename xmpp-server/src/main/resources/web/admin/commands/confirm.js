@@ -7,11 +7,11 @@ import {isOption, displayName, toCommandLine} from './definitions.js';
 
 /**
  * Returns the command's target: its first argument, or else this node.
- * @param {import('./definitions.js').CommandDefinition} verb
+ * @param {import('./definitions.js').CommandDefinition} definition
  * @param {Record<string, unknown>} fields
  */
-async function targetName(verb, fields) {
-  const first = verb.arguments.find((each) => !isOption(each) && each.type !== 'secret' && fields[each.name]);
+async function targetName(definition, fields) {
+  const first = definition.arguments.find((each) => !isOption(each) && each.type !== 'secret' && fields[each.name]);
   if (first) return displayName(fields[first.name]);
   const {self, peers} = await query('xmpp cluster status');
   return String(peers.find((/** @type {import('../api-types.js').Peer} */ peer) => peer.id === self)?.name ?? self);
@@ -19,22 +19,22 @@ async function targetName(verb, fields) {
 
 /**
  * Shows the dialog and returns whether the user confirmed.
- * @param {import('./definitions.js').CommandDefinition} verb
+ * @param {import('./definitions.js').CommandDefinition} definition
  * @param {Record<string, unknown>} fields
  * @returns {Promise<boolean>}
  */
-export async function confirmCommand(verb, fields) {
-  const name = await targetName(verb, fields);
-  const go = el('button', {class: 'button danger', value: 'go', disabled: true}, t('sure.go', {command: verb.words}));
+export async function confirmCommand(definition, fields) {
+  const name = await targetName(definition, fields);
+  const go = el('button', {class: 'button danger', value: 'go', disabled: true}, t('sure.go', {command: definition.words}));
   const input = el('input', {id: 'sure', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', autofocus: true,
     oninput: () => { go.disabled = input.value.trim() !== name; }});
-  const lost = `gone.${verb.words}`;
+  const lost = `gone.${definition.words}`;
   const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'sure-title'},
     el('form', {method: 'dialog'},
-      el('h2', {id: 'sure-title'}, t('sure', {command: verb.words, name})),
-      el('p', {}, hasText(lost) ? t(lost, {name}) : english(verb.summary)),
+      el('h2', {id: 'sure-title'}, t('sure', {command: definition.words, name})),
+      el('p', {}, hasText(lost) ? t(lost, {name}) : english(definition.summary)),
       el('div', {class: 'field'}, el('label', {for: 'sure'}, t('sure.type', {name})), input),
-      el('div', {}, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(verb, fields))),
+      el('div', {}, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(definition, fields))),
       el('div', {class: 'actions'}, go, el('button', {class: 'button', value: '', formnovalidate: true}, t('sure.no')))));
   // Enter activates the first button, which is disabled until the name matches.
   document.body.append(dialog);

@@ -19,12 +19,12 @@ import {readOnly} from '../api.js';
  */
 
 /** @type {Promise<CommandDefinition[]> | null} */
-let asked = null;
+let cached = null;
 
 /** Returns the commands that the user may run. The list is fetched once per page load. */
 export async function commandDefinitions() {
-  asked ??= fetch('/commands.json').then(async (answer) => /** @type {CommandDefinition[]} */ ((await answer.json()).commands));
-  return (await asked).filter((verb) => verb.right === 'look' || !readOnly);
+  cached ??= fetch('/commands.json').then(async (answer) => /** @type {CommandDefinition[]} */ ((await answer.json()).commands));
+  return (await cached).filter((definition) => definition.right === 'look' || !readOnly);
 }
 
 /** @param {Parameter} parameter */
@@ -43,19 +43,19 @@ export const isSecretFile = (parameter) => isOption(parameter) && parameter.type
 export const fieldOf = (parameter) =>
   parameter.words?.length ? 'value' : isSecretFile(parameter) ? parameter.name.slice(2, -'-file'.length) : parameter.name.replace(/^--/, '');
 
-/** @param {CommandDefinition} verb */
-export const parametersOf = (verb) => [...verb.arguments, ...verb.options];
+/** @param {CommandDefinition} definition */
+export const parametersOf = (definition) => [...definition.arguments, ...definition.options];
 
 /** Matches commands that delete something or interrupt service. */
 const DESTRUCTIVE = /(^| )(del|delete|remove|destroy|disconnect|end|disable|reset|retire|revoke|restart|drain|realm|withdraw|credentials|short_term_credentials)$/;
 
 /**
  * Returns whether the command needs confirmation.
- * @param {CommandDefinition} verb
+ * @param {CommandDefinition} definition
  * @param {Record<string, unknown>} fields
  */
-export const isDangerous = (verb, fields) =>
-  verb.right === 'change' && (DESTRUCTIVE.test(verb.words) || 'drop-data' in fields || (verb.words === 'backup rollback' && 'force' in fields));
+export const isDangerous = (definition, fields) =>
+  definition.right === 'change' && (DESTRUCTIVE.test(definition.words) || 'drop-data' in fields || (definition.words === 'backup rollback' && 'force' in fields));
 
 /**
  * Returns the file name of an uploaded file, or the value itself.
@@ -68,12 +68,12 @@ const quoted = (word) => (/^[\w.,:;/@%+=-]+$/.test(word) ? word : `"${word.repla
 
 /**
  * Returns the equivalent console command, without secrets.
- * @param {CommandDefinition} verb
+ * @param {CommandDefinition} definition
  * @param {Record<string, unknown>} fields
  */
-export function toCommandLine(verb, fields) {
-  const line = [verb.words];
-  for (const parameter of parametersOf(verb)) {
+export function toCommandLine(definition, fields) {
+  const line = [definition.words];
+  for (const parameter of parametersOf(definition)) {
     const value = fields[fieldOf(parameter)];
     if (value === undefined) continue;
     if (isOption(parameter)) line.push(parameter.name);

@@ -8,21 +8,21 @@ import {isServing} from './verdict.js';
 
 /**
  * Returns the latest refusal for this JID.
- * @param {DashboardData} seen
+ * @param {DashboardData} data
  * @param {string} jid
  */
-const refusal = (seen, jid) => seen.refusals.find((each) => each.username?.replace(/^"|"$/g, '') === jid);
+const refusal = (data, jid) => data.refusals.find((each) => each.username?.replace(/^"|"$/g, '') === jid);
 
-/** @param {DashboardData} seen */
-export function bridges(seen) {
-  const places = seen.load?.callbridges ?? [];
+/** @param {DashboardData} data */
+export function bridges(data) {
+  const places = data.load?.callbridges ?? [];
   if (!places.length) {
-    return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('xmpp callbridge add cb1'))];
+    return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('trestle bridge init'))];
   }
   const rows = places.map(({jid, nodes}) => {
-    const why = nodes.length ? undefined : refusal(seen, jid);
+    const why = nodes.length ? undefined : refusal(data, jid);
     return [el('bdi', {class: 'mono'}, jid), nodes[0] ?? '–',
-      nodes.length && !isServing(seen) ? statusBadge('stop', t('bridge.cut')) : nodes.length ? statusBadge('well', t('bridge.connected'))
+      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.cut')) : nodes.length ? statusBadge('well', t('bridge.connected'))
         : why ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(why.detail)) : statusBadge('rest', t('bridge.away')),
       nodes.slice(1).join(', ') || '–'];
   });
@@ -33,16 +33,16 @@ export function bridges(seen) {
 const age = (node) => (node.answers || !node.at ? null : el('span', {class: 'badge rest'}, t('as-of', {time: formatTime(node.at)})));
 
 /** @param {number | undefined} value */
-const told = (value) => (value === undefined ? '–' : formatNumber(value));
+const optionalNumber = (value) => (value === undefined ? '–' : formatNumber(value));
 
-/** @param {DashboardData} seen */
-export const sessions = (seen) => [
+/** @param {DashboardData} data */
+export const sessions = (data) => [
   table(t('sessions'), [{name: t('node')}, {name: t('people'), number: true}, {name: t('guests'), number: true}],
-    (seen.load?.nodes ?? []).map((node) => [el('span', {}, node.node, ' ', age(node)),
-      told(node.people === undefined ? undefined : node.people - (node.guests ?? 0)), told(node.guests)])),
+    (data.load?.nodes ?? []).map((node) => [el('span', {}, node.node, ' ', age(node)),
+      optionalNumber(node.people === undefined ? undefined : node.people - (node.guests ?? 0)), optionalNumber(node.guests)])),
   el('form', {class: 'find field', action: '#/sessions', onsubmit: find},
     el('label', {class: 'unseen', for: 'who'}, t('find.who')),
-    el('input', {id: 'who', name: 'part', placeholder: `alice@${seen.domain || 'example.com'}`, autocomplete: 'off', autocapitalize: 'none'}),
+    el('input', {id: 'who', name: 'part', placeholder: `alice@${data.domain || 'example.com'}`, autocomplete: 'off', autocapitalize: 'none'}),
     el('button', {class: 'button'}, t('find')))];
 
 /** @param {SubmitEvent} event */
@@ -53,9 +53,9 @@ function find(event) {
   location.hash = `#/sessions${part ? `?part=${encodeURIComponent(part)}` : ''}`;
 }
 
-/** @param {DashboardData} seen */
-export function relays(seen) {
-  const nodes = seen.load?.nodes ?? [];
+/** @param {DashboardData} data */
+export function relays(data) {
+  const nodes = data.load?.nodes ?? [];
   /** @type {Record<string, number>} */
   const causes = {};
   for (const node of nodes) {
@@ -64,7 +64,7 @@ export function relays(seen) {
   return [
     table(t('relays'),
       [{name: t('node')}, {name: 'UDP', number: true}, {name: 'TCP', number: true}, {name: 'TLS', number: true}, {name: t('relayed'), number: true}],
-      nodes.map((node) => [el('span', {}, node.node, ' ', age(node)), told(node.relaysUdp), told(node.relaysTcp), told(node.relaysTls),
+      nodes.map((node) => [el('span', {}, node.node, ' ', age(node)), optionalNumber(node.relaysUdp), optionalNumber(node.relaysTcp), optionalNumber(node.relaysTls),
         node.bytesRelayed === undefined ? '–' : formatBytes(node.bytesRelayed)])),
     el('div', {class: 'causes'}, el('h3', {}, t('refused')),
       Object.keys(causes).length
@@ -73,8 +73,8 @@ export function relays(seen) {
         : el('p', {class: 'soft'}, t('refused.none')))];
 }
 
-/** @param {DashboardData} seen */
-export const log = (seen) => seen.log.slice(0, 100).map((line) =>
+/** @param {DashboardData} data */
+export const log = (data) => data.log.slice(0, 100).map((line) =>
   el('li', {},
     el('time', {class: 'soft', datetime: line.at, title: formatTime(line.at)}, formatLogTime(line.at)), el('span', {}, line.node),
     el('span', {class: ['warn', 'error'].includes(line.level) ? 'sign care' : 'soft'}, line.level), el('span', {}, line.message)));

@@ -16,55 +16,55 @@ import {facts, computeVerdict, ownName, isServing} from './verdict.js';
  * @typedef {import('./verdict.js').Problem} Problem
  */
 
-const OFTEN = 1500;
+const POLL_MILLIS = 1500;
 /** The other data is fetched once per this many status polls. */
-const REST = 2;
+const DETAIL_INTERVAL = 2;
 
 /**
  * Shows the dashboard until `signal` is aborted.
  * @param {HTMLElement} page
  * @param {AbortSignal} signal
- * @param {(node: string, domain: string) => void} tell updates the page header
+ * @param {(node: string, domain: string) => void} showLocation updates the page header
  */
-export async function showDashboard(page, signal, tell) {
+export async function showDashboard(page, signal, showLocation) {
   document.title = 'Trestle';
   /** @type {DashboardData | null} */
-  let seen = null;
-  const places = build(page, activityCharts(signal, () => seen?.terms.map((term) => term.from) ?? []), edgesCard(signal));
+  let data = null;
+  const elements = build(page, activityCharts(signal, () => data?.terms.map((term) => term.from) ?? []), edgesCard(signal));
   const draw = () => {
-    if (seen && !signal.aborted) {
-      tell(ownName(seen), seen.domain);
-      show(places, seen);
+    if (data && !signal.aborted) {
+      showLocation(ownName(data), data.domain);
+      show(elements, data);
     }
   };
   const redraw = new ResizeObserver(draw);
-  redraw.observe(places.drawing);
+  redraw.observe(elements.drawing);
   signal.addEventListener('abort', () => redraw.disconnect());
   /** Whether a cluster-wide query is in flight. It can take seconds, so the status poll does not wait for it. */
-  let asking = false;
+  let inFlight = false;
   for (let turn = 0; !signal.aborted; turn++) {
     if (!document.hidden) {
       try {
         const status = await query('xmpp cluster status');
         // Without a quorum, do not wait for the other nodes.
-        /** @type {Rest} */
-        const known = seen ?? (isServing({status}) ? await rest(NOTHING) : NOTHING);
-        seen = {...known, status, silentSince: 0};
+        /** @type {Details} */
+        const known = data ?? (isServing({status}) ? await fetchDetails(NOTHING) : NOTHING);
+        data = {...known, status, silentSince: 0};
       } catch (failed) {
-        if (seen && failed instanceof ApiError && failed.status === 0) seen = {...seen, silentSince: seen.silentSince || Date.now()};
-        else if (!seen) unknown(places.headline, /** @type {Error} */ (failed));
+        if (data && failed instanceof ApiError && failed.status === 0) data = {...data, silentSince: data.silentSince || Date.now()};
+        else if (!data) unknown(elements.headline, /** @type {Error} */ (failed));
       }
       draw();
-      if (seen && !seen.silentSince && !asking && turn % REST === 0) {
-        asking = true;
-        rest(seen).then((told) => {
-          asking = false;
-          if (seen) seen = {...told, status: seen.status, silentSince: seen.silentSince};
+      if (data && !data.silentSince && !inFlight && turn % DETAIL_INTERVAL === 0) {
+        inFlight = true;
+        fetchDetails(data).then((values) => {
+          inFlight = false;
+          if (data) data = {...values, status: data.status, silentSince: data.silentSince};
           draw();
         });
       }
     }
-    await pause(OFTEN, signal);
+    await pause(POLL_MILLIS, signal);
   }
 }
 
@@ -92,17 +92,17 @@ const pause = (millis, signal) => new Promise((resolve) => {
   document.addEventListener('visibilitychange', end, {signal: over.signal});
 });
 
-/** @typedef {Omit<DashboardData, 'status'>} Rest */
+/** @typedef {Omit<DashboardData, 'status'>} Details */
 
-/** @type {Rest} */
+/** @type {Details} */
 const NOTHING = {load: null, terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
- * @param {Rest} known
- * @returns {Promise<Rest>}
+ * @param {Details} known
+ * @returns {Promise<Details>}
  */
-async function rest(known) {
+async function fetchDetails(known) {
   /**
    * @template T
    * @param {string} words
@@ -110,7 +110,7 @@ async function rest(known) {
    * @param {T} otherwise
    * @returns {Promise<T>}
    */
-  const ask = (words, part, otherwise) => query(words).then((told) => (part ? told[part] ?? otherwise : told), () => otherwise);
+  const ask = (words, part, otherwise) => query(words).then((values) => (part ? values[part] ?? otherwise : values), () => otherwise);
   const [load, terms, alarms, refusals, log, domain] = await Promise.all([
     ask('xmpp load', '', known.load), ask('xmpp cluster journal', 'terms', known.terms), ask('xmpp alarms', 'alarms', known.alarms),
     ask('xmpp refusals', 'refusals', known.refusals), ask('xmpp log', 'lines', known.log),
@@ -132,53 +132,53 @@ function build(page, charts, edges) {
    */
   const card = (title, width, body, more) => el('section', {class: `card ${width}`},
     el('header', {}, el('h2', {}, t(title)), more && el('a', {class: 'small', href: `#/${more}`}, t('all'))), body);
-  const places = {
+  const elements = {
     headline: el('div', {role: 'status'}), verdict: el('div', {class: 'verdict'}), steps: el('div'), busy: el('dl', {class: 'busy'}), drawing: el('div'), caption: el('figcaption'),
     facts: el('dl', {class: 'facts'}), bridges: el('div'), terms: el('div'), sessions: el('div'), relays: el('div'),
     log: el('ol', {class: 'log', tabindex: '0', dir: 'ltr', 'aria-label': t('log')})};
   fill(page,
     el('div', {class: 'board wide'},
-      el('section', {class: 'five first'}, places.headline, places.verdict, places.busy, places.steps),
-      el('figure', {class: 'drawing seven'}, places.drawing, places.caption, places.facts),
+      el('section', {class: 'five first'}, elements.headline, elements.verdict, elements.busy, elements.steps),
+      el('figure', {class: 'drawing seven'}, elements.drawing, elements.caption, elements.facts),
       edges,
-      card('bridges', 'seven', places.bridges, 'bridges'), card('elections', 'five', places.terms, 'do/xmpp/cluster/journal'),
-      card('sessions', 'five', places.sessions, 'sessions'), card('relays', 'seven', places.relays, 'relays'),
+      card('bridges', 'seven', elements.bridges, 'bridges'), card('elections', 'five', elements.terms, 'do/xmpp/cluster/journal'),
+      card('sessions', 'five', elements.sessions, 'sessions'), card('relays', 'seven', elements.relays, 'relays'),
       el('section', {class: 'card'}, el('header', {}, el('h2', {}, t('rates')), charts.selector), charts.element),
-      card('log', '', places.log, 'log')));
-  return places;
+      card('log', '', elements.log, 'log')));
+  return elements;
 }
 
 /**
- * @param {ReturnType<typeof build>} places
- * @param {DashboardData} seen
+ * @param {ReturnType<typeof build>} elements
+ * @param {DashboardData} data
  */
-function show(places, seen) {
-  const verdict = computeVerdict(seen);
-  const told = facts(seen);
-  const {load} = seen;
+function show(elements, data) {
+  const verdict = computeVerdict(data);
+  const values = facts(data);
+  const {load} = data;
   document.title = `${verdict.title} · Trestle`;
-  fillIfChanged(places.headline, [verdict.sign, verdict.title], () => [el('h1', {class: `headline ${verdict.sign}`, tabindex: '-1'}, verdict.title)]);
-  fillIfChanged(places.verdict, verdict, () => [
+  fillIfChanged(elements.headline, [verdict.sign, verdict.title], () => [el('h1', {class: `headline ${verdict.sign}`, tabindex: '-1'}, verdict.title)]);
+  fillIfChanged(elements.verdict, verdict, () => [
     el('p', {class: 'lead'}, verdict.lead),
-    seen.silentSince ? others(seen) : null,
-    verdict.wrongs.length ? el('ul', {class: 'wrongs'}, ...verdict.wrongs.map(wrong)) : null]);
-  const left = isServing(seen) && !seen.silentSince ? setupSteps(seen) : [];
-  fillIfChanged(places.steps, left, () => (left.length ? [renderSteps(left)] : []));
+    data.silentSince ? others(data) : null,
+    verdict.wrongs.length ? el('ul', {class: 'wrongs'}, ...verdict.wrongs.map(problemNotice)) : null]);
+  const left = isServing(data) && !data.silentSince ? setupSteps(data) : [];
+  fillIfChanged(elements.steps, left, () => (left.length ? [renderSteps(left)] : []));
   const busy = load && verdict.sign === 'well' ? figures(load) : [];
-  fillIfChanged(places.busy, busy, () => busy.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
-  const what = trestle(seen);
-  const width = Math.max(280, Math.floor(places.drawing.clientWidth));
-  fillIfChanged(places.drawing, [what, width], () => [drawCluster(what, width)]);
-  fillIfChanged(places.caption, verdict.caption, () => [verdict.caption]);
-  fillIfChanged(places.facts, told, () => told.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
-  fillIfChanged(places.bridges, [load?.callbridges, seen.refusals, isServing(seen)], () => bridges(seen));
-  fillIfChanged(places.terms, [seen.terms, seen.status.leader], () => timeline(seen));
+  fillIfChanged(elements.busy, busy, () => busy.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
+  const what = trestle(data);
+  const width = Math.max(280, Math.floor(elements.drawing.clientWidth));
+  fillIfChanged(elements.drawing, [what, width], () => [drawCluster(what, width)]);
+  fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
+  fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
+  fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, isServing(data)], () => bridges(data));
+  fillIfChanged(elements.terms, [data.terms, data.status.leader], () => timeline(data));
   // Do not redraw the card while the user is typing in it.
-  if (!places.sessions.contains(document.activeElement)) {
-    fillIfChanged(places.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(seen));
+  if (!elements.sessions.contains(document.activeElement)) {
+    fillIfChanged(elements.sessions, load?.nodes.map(({node, answers, people, guests}) => [node, answers, people, guests]), () => sessions(data));
   }
-  fillIfChanged(places.relays, load?.nodes.map((node) => ({...node, at: node.answers ? '' : node.at})), () => relays(seen));
-  fillIfChanged(places.log, seen.log, () => log(seen));
+  fillIfChanged(elements.relays, load?.nodes.map((node) => ({...node, at: node.answers ? '' : node.at})), () => relays(data));
+  fillIfChanged(elements.log, data.log, () => log(data));
 }
 
 /**
@@ -195,7 +195,7 @@ function figures({nodes, callbridges}) {
 }
 
 /** @param {Problem} what */
-const wrong = (what) => {
+const problemNotice = (what) => {
   /** @param {string} text */
   const words = (text) => (what.english ? english(text) : text);
   return el('li', {class: `notice ${what.sign}`},
@@ -209,7 +209,7 @@ const wrong = (what) => {
 
 /**
  * Links to the dashboards of the other nodes, for when this node stops responding.
- * @param {DashboardData} seen
+ * @param {DashboardData} data
  */
 const others = ({status}) => el('div', {class: 'notice stop'},
   el('h2', {class: 'sign'}, t('silent.others')),
@@ -219,18 +219,18 @@ const others = ({status}) => el('div', {class: 'notice stop'},
   })));
 
 /**
- * @param {DashboardData} seen
+ * @param {DashboardData} data
  * @returns {import('./cluster-diagram.js').Trestle}
  */
-function trestle(seen) {
-  const {status} = seen;
-  const shut = !isServing(seen) || seen.silentSince > 0;
+function trestle(data) {
+  const {status} = data;
+  const shut = !isServing(data) || data.silentSince > 0;
   return {
     legs: status.peers.map((peer) => ({
       name: peer.name, address: peer.client.replace(/:\d+$/, ''),
-      is: peer.id === status.self && seen.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
-        : !isServing(seen) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.draining ? 'draining' : 'follower'})),
-    wagons: (seen.load?.callbridges ?? []).filter((place) => place.nodes.length)
+      is: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
+        : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.draining ? 'draining' : 'follower'})),
+    wagons: (data.load?.callbridges ?? []).filter((place) => place.nodes.length)
       .map((place) => ({name: place.callbridge, node: place.nodes[0]})),
-    open: shut && !seen.silentSince, old: seen.silentSince > 0};
+    open: shut && !data.silentSince, old: data.silentSince > 0};
 }

@@ -54,10 +54,15 @@ function render({edges, published, unresponsiveNodes}) {
       tunnels(edge, unresponsiveNodes), el('bdi', {class: 'mono'}, edge.publicAddress ?? '–'), relay(edge), formatNumber(edge.clients)])),
     ...edges.flatMap((edge) => edge.tunnels.filter((tunnel) => !tunnel.up && tunnel.lastError).map((tunnel) =>
       el('p', {class: 'small'}, el('b', {}, t('edge.tunnel', {node: tunnel.node, edge: edge.name})), ' ', english(tunnel.lastError ?? '')))),
-    published.length
-      ? table(t('edge.names'), [{name: t('edge.names')}, {name: t('edge.certificate')}], published.map((each) => [el('bdi', {class: 'mono'}, each.name), certificate(each)]))
-      : el('p', {class: 'sign care small'}, t('edge.names.none'))];
+    published.length ? publishedNames(published) : el('p', {class: 'sign care small'}, t('edge.names.none'))];
 }
+
+/**
+ * Lists the names that the edges publish, with the state of each certificate.
+ * @param {EdgeStatus['published']} published
+ */
+export const publishedNames = (published) => table(t('edge.names'), [{name: t('edge.names')}, {name: t('edge.certificate')}],
+  published.map((each) => [el('bdi', {class: 'mono'}, each.name), certificate(each)]));
 
 /**
  * @param {Edge} edge

@@ -6,7 +6,7 @@ import {readOnly} from '../api.js';
 
 /**
  * @typedef {import('../api-types.js').DashboardData} DashboardData
- * @typedef {{name: string, typed: string, done: boolean}} Step `name` selects its texts; `typed` is its console command
+ * @typedef {{name: string, typed: string, done: boolean, page?: string}} Step `name` selects its texts; `typed` is its console command
  */
 
 const ENOUGH = 3;
@@ -20,8 +20,8 @@ export function setupSteps({status, load, domain}) {
   if (!load || readOnly) return [];
   const all = [
     {name: 'domain', typed: 'xmpp domain example.com', done: domain !== ''},
-    {name: 'user', typed: `xmpp user add alice@${domain || 'example.com'}`, done: load.users > 0},
-    {name: 'bridge', typed: 'xmpp callbridge add cb1', done: load.callbridges.length > 0},
+    {name: 'user', page: '#/users', typed: `xmpp user add alice@${domain || 'example.com'}`, done: load.users > 0},
+    {name: 'bridge', page: '#/bridges', typed: 'trestle bridge init', done: load.callbridges.length > 0},
     {name: 'cluster', typed: 'xmpp cluster initialize', done: status.clustered},
     {name: 'node', typed: 'xmpp cluster invite', done: status.quorum.voters >= ENOUGH}];
   return all.every((step) => step.done) ? [] : all;
@@ -35,7 +35,7 @@ export function renderSteps(all) {
   const next = all.find((step) => !step.done);
   return el('ol', {class: 'steps'}, ...all.map((step) =>
     el('li', {class: step.done ? 'done' : step === next ? 'next' : null},
-      el('h2', {}, step.done ? t(`step.${step.name}`) : el('a', {href: form(step.typed)}, t(`step.${step.name}`)),
+      el('h2', {}, step.done ? t(`step.${step.name}`) : el('a', {href: step.page ?? form(step.typed)}, t(`step.${step.name}`)),
         step.done && el('span', {class: 'unseen'}, ` (${t('step.done')})`)),
       ...(step.done ? [] : [el('p', {class: 'soft small'}, t(`step.${step.name}.why`)), commandLine(step.typed)]))));
 }

@@ -11,14 +11,14 @@ import {leader} from './verdict.js';
 
 const SHOWN = 5;
 
-/** @param {DashboardData} seen */
-export function timeline(seen) {
-  if (!seen.terms.length) return [emptyState(t('elections.none'), t('elections.none.why'))];
-  return [el('ol', {class: 'rail'}, ...seen.terms.slice(0, SHOWN).map((term, i) =>
-    el('li', {class: i || !leader(seen) ? null : 'now'},
+/** @param {DashboardData} data */
+export function timeline(data) {
+  if (!data.terms.length) return [emptyState(t('elections.none'), t('elections.none.why'))];
+  return [el('ol', {class: 'rail'}, ...data.terms.slice(0, SHOWN).map((term, i) =>
+    el('li', {class: i || !leader(data) ? null : 'now'},
       el('time', {datetime: term.from}, formatTime(term.from)),
       el('div', {}, t('election', {node: term.leader, term: term.term}),
-        ...[ending(seen.terms[i + 1]), ...events(term)].filter(Boolean).map((words) => el('p', {class: 'soft'}, words))))))];
+        ...[ending(data.terms[i + 1]), ...events(term)].filter(Boolean).map((words) => el('p', {class: 'soft'}, words))))))];
 }
 
 /**

@@ -3,6 +3,7 @@ import {el} from '../../shared/dom.js';
 import {emptyState, statusBadge} from '../../shared/components.js';
 import {formatDate, formatList, formatSeconds, t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
+import {publishedNames} from '../dashboard/edges.js';
 import {uploadCertificate} from './certificate-upload.js';
 import {formDialog} from './ui/dialogs.js';
 import {button, card, facts, fileName, forAdmins, identifier, showPage, warnings} from './ui/layout.js';
@@ -25,10 +26,12 @@ export function show(view) {
   /** @type {ReturnType<typeof loader>} */
   const acme = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki acme status'),
     render: (status) => [status.enabled && acmeCard(status, () => renew().then(acme.refresh).then(list.refresh))]});
+  const edges = loader({signal: view.signal, load: async () => (await query('edge status')).published,
+    render: (published) => [published.length > 0 && card(t('edges'), publishedNames(published))]});
   showPage(view, {title: t('nav.certificates'), lead: t('certificates.lead'), actions: [
     el('a', {class: 'button', href: '#/do/pki/list'}, t('certificates.files')),
     ...forAdmins(button(t('certificate.upload'), () => uploadCertificate(summary).then(list.refresh), 'main'))]},
-  list.element, acme.element);
+  list.element, edges.element, acme.element);
 }
 
 /**

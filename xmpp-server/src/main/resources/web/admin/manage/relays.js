@@ -71,6 +71,7 @@ function ports({port, tlsPort, sharedPort}) {
 
 /** @param {Relay} relay */
 function loadMeter(relay) {
+  if (!relay.usage) return null;
   const share = Number.parseInt(relay.load, 10) / 100;
   return el('span', {class: 'gauge'}, el('meter', {value: share, 'aria-hidden': 'true'}), formatNumber(share, {style: 'percent'}));
 }

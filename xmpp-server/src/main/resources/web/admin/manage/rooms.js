@@ -16,7 +16,7 @@ export function show(view) {
   // The list is not polled, because sorting by size reads every room.
   const list = pagedList({
     signal: view.signal, params: view.params,
-    filters: [{name: 'search', label: t('rooms.search')}, {name: 'sort', label: t('sort'), options: [['', t('rooms.by-address')], ['size', t('rooms.by-size')]]}],
+    filters: [{name: 'search', label: t('rooms.search')}, {name: 'sort', sorts: true, label: t('sort'), options: [['', t('rooms.by-address')], ['size', t('rooms.by-size')]]}],
     load: async ({filters, offset, limit}) => pageOf(await query('xmpp room list', {sort: 'address', ...filters, offset, limit}), 'rooms'),
     table: {label: t('nav.rooms'), actions, columns: [
       {name: t('address'), cell: ({room, name}) => el('div', {}, identifier(room), name && el('div', {class: 'detail'}, el('bdi', {}, name)))},

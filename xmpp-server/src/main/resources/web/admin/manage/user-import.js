@@ -9,7 +9,7 @@ import {pagedList, slice} from './ui/paged-list.js';
 
 /**
  * @typedef {{line: number, action: 'add' | 'update' | 'unchanged' | 'refuse', jid?: string, reason?: string}} Line
- * @typedef {{success: boolean, added: number, updated: number, unchanged: number, refused: number}} Report
+ * @typedef {{success: boolean, added: number, updated: number, unchanged: number, refused: number, errors: {line: number, reason: string}[]}} Report
  * @typedef {Report & {preview: {headingLine: number, addressColumn: number, passwordColumn: number, rows: Line[]}}} DryRun
  */
 
@@ -63,6 +63,7 @@ export function show(view) {
       const report = await execute(command, fields, IMPORT_TIMEOUT_MILLIS);
       fill(output, el('div', {class: `notice ${report.success ? 'well' : 'care'}`, role: 'status'},
         el('h2', {class: 'sign'}, t(report.success ? 'import.done' : 'import.partial')), counts(report),
+        el('ul', {}, ...report.errors.map(({line, reason}) => el('li', {}, el('b', {}, t('import.line.number', {number: line})), english(reason)))),
         el('p', {}, el('a', {href: '#/users'}, t('import.back')))));
     } catch (error) {
       fill(output, errorNotice(t('not-done'), error, t('change.no-response')), el('p', {}, t('import.repeat')));

@@ -9,7 +9,8 @@ import {recordTable} from './table.js';
 
 /**
  * @typedef {import('./layout.js').Part} Part
- * @typedef {{name: string, label: string, options?: [string, string][]}} Filter a search field, or a choice of values with their labels
+ * @typedef {{name: string, label: string, options?: [string, string][], sorts?: boolean}} Filter
+ *     a search field, or a choice of values with their labels; `sorts` if it changes only the order
  * @typedef {{filters: Record<string, string>, offset: number, limit: number, after?: string}} PageRequest empty filters are omitted
  */
 
@@ -103,7 +104,7 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
     let page = await load(request);
     // The last rows may have been deleted since the user opened this page.
     if (!page.rows.length && page.total) page = await load({...request, offset: byCursor ? 0 : lastOffset(page), after: undefined});
-    return withNotesOf(page, {...page, filtered: filters.some(({name}) => name !== 'sort' && name in request.filters)});
+    return withNotesOf(page, {...page, filtered: filters.some(({name, sorts}) => !sorts && name in request.filters)});
   }
 
   /** @param {Page<T>} page */
