@@ -54,21 +54,28 @@ public final class RequestBodyParser {
             throw new IllegalArgumentException(
                     "the Content-Type header must be " + JSON + " or " + FORM + " for a request with a body");
         }
-        return type.equals(FORM) ? form(request) : json(utf8(request.content()).replaceFirst("\\A\\x{feff}", ""));
+        if (type.equals(JSON)) {
+            return json(utf8(request.content()).replaceFirst("\\A\\x{feff}", ""));
+        }
+        if (CUT_SECRET.matcher(formText(request)).find()) {
+            throw new IllegalArgumentException(
+                    "invalid form: a password or secret ends with an ampersand; write it as %26 if it is part of the value, and remove it otherwise");
+        }
+        return form(request);
     }
 
-    /** Parses the body as a form regardless of its Content-Type, which {@code /api/v1} clients need not send. */
-    public static Map<String, List<String>> form(HttpRequest request) {
-        String text = FILE_PADDING
+    private static String formText(HttpRequest request) {
+        return FILE_PADDING
                 .matcher(new String(request.content(), StandardCharsets.ISO_8859_1))
                 .replaceAll("");
+    }
+
+    /** Parses the body as a form regardless of its Content-Type, which {@code /api/v1} clients need not send. Some of them end every field with an ampersand, so that is accepted here. */
+    public static Map<String, List<String>> form(HttpRequest request) {
+        String text = formText(request);
         if (text.stripLeading().startsWith("{")) {
             throw new IllegalArgumentException(
                     "invalid form: the body looks like JSON, which requires the header Content-Type: " + JSON);
-        }
-        if (CUT_SECRET.matcher(text).find()) {
-            throw new IllegalArgumentException(
-                    "invalid form: a password or secret ends with an ampersand; write it as %26 if it is part of the value, and remove it otherwise");
         }
         String header = request.header(HttpHeaderNames.CONTENT_TYPE);
         boolean latin1 = header != null && header.toLowerCase(Locale.ROOT).contains("iso-8859-1");

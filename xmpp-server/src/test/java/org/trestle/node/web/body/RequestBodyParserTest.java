@@ -22,7 +22,11 @@ final class RequestBodyParserTest {
     private static final String BYTE_ORDER_MARK = "\ufeff";
 
     private static Map<String, List<String>> parse(String type, String body) {
-        return RequestBodyParser.of(new HttpRequest(
+        return RequestBodyParser.of(request(type, body));
+    }
+
+    private static HttpRequest request(String type, String body) {
+        return new HttpRequest(
                 "POST",
                 "/",
                 Map.of(),
@@ -31,7 +35,7 @@ final class RequestBodyParserTest {
                 new InetSocketAddress("192.0.2.1", 1),
                 true,
                 "a.example",
-                new CompletableFuture<>()));
+                new CompletableFuture<>());
     }
 
     private static Map<String, List<String>> password(String value) {
@@ -63,6 +67,13 @@ final class RequestBodyParserTest {
     void readsLatin1OnlyIfDeclared() {
         assertEquals(password("grün"), parse(FORM + "; charset=ISO-8859-1", "password=gr%FCn"));
         assertRefused("not UTF-8", FORM, "password=teapot%FCn");
+    }
+
+    @Test
+    void aClientOfApiV1MayEndEveryFieldWithAnAmpersand() {
+        assertEquals(
+                Map.of("username", List.of("a"), "password", List.of("teapot")),
+                RequestBodyParser.form(request(FORM, "username=a&password=teapot&")));
     }
 
     @Test
