@@ -22,10 +22,16 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     /** The maximum backoff, which lets the port recover soon after descriptors become available. */
     static final Duration MAX_BACKOFF = Duration.ofSeconds(2);
 
-    /** Connections that the kernel keeps until they are accepted. Beyond this it drops packets, and clients wait for seconds. */
+    /**
+     * The length of the kernel's queue of connections that wait to be accepted. When the queue is full, the kernel
+     * drops packets, and clients wait for seconds.
+     */
     public static final int BACKLOG = 4096;
 
-    /** Fewer cannot keep up with a flood while the event loop is busy, so the excess would not be refused quickly. */
+    /**
+     * The number of connections to accept per event loop iteration. With a smaller number, a busy event loop could not
+     * keep up with a flood, so excess connections would not be refused quickly.
+     */
     private static final int ACCEPTS_PER_TURN = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptGuard.class);
@@ -38,9 +44,10 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
         this.counters = counters;
     }
 
-    /** Returns the allocator that sets how many connections a listening channel accepts in one turn of its loop. */
+    /** Returns the allocator that sets how many connections a listening channel accepts per event loop iteration. */
     public static RecvByteBufAllocator batches() {
-        // With epoll, netty's guess that no more data is waiting would end every turn after one connection.
+        // With epoll, netty guesses that no more data is waiting, and would therefore accept only one connection per
+        // event loop iteration.
         ServerChannelRecvByteBufAllocator allocator = new ServerChannelRecvByteBufAllocator();
         allocator.respectMaybeMoreData(false).maxMessagesPerRead(ACCEPTS_PER_TURN);
         return allocator;

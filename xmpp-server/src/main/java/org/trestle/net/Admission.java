@@ -13,11 +13,14 @@ import org.trestle.net.admission.PendingConnections;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.PeerLogLimiter;
 
-/** Limits the connections of one listener: all of them, and the unauthenticated ones of each address. Thread-safe. */
+/**
+ * Limits the total number of connections of one listener, and the number of unauthenticated connections from each
+ * address. Thread-safe.
+ */
 public final class Admission {
     private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
 
-    /** What is counted for arriving connections. */
+    /** The events that are counted for incoming connections. */
     public enum Event {
         /** A connection was accepted. */
         CONNECTED,
@@ -65,12 +68,18 @@ public final class Admission {
             this.connection = connection;
         }
 
-        /** The connection's handshake was queued or admitted, which protects it from displacement for a while. */
+        /**
+         * Records that the connection's handshake was queued or admitted. For a while, the connection is then not
+         * closed to make room for a new one.
+         */
         public void progress() {
             connection.progress();
         }
 
-        /** The peer has authenticated and no longer counts against its address. */
+        /**
+         * Records that the peer has authenticated, so that the connection stops counting against the limit of its
+         * address.
+         */
         public void authenticated() {
             connection.authenticated();
         }
@@ -90,12 +99,14 @@ public final class Admission {
             connection.chargeTo(null);
         }
 
-        /** The connection has a session and can no longer be displaced. */
+        /**
+         * Records that the connection has a session. From now on, it is never closed to make room for a new connection.
+         */
         public void established() {
             connection.remove();
         }
 
-        /** The connection is closed. */
+        /** Releases the connection's share of the limits, because the connection has closed. */
         public void release() {
             if (held) {
                 held = false;

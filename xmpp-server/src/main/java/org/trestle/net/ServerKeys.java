@@ -58,7 +58,8 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(current.identities())) {
-            return; // Only two generations are kept for handshakes in progress, and TLS caches keys per generation.
+            return; // Only the current and the previous set of certificates are kept for handshakes in progress. TLS
+                    // caches the keys of each set separately.
         }
         previous = current;
         current = Generation.of(previous.number() + 1, all);

@@ -105,8 +105,8 @@ public final class ServerTls {
                 : SslContextBuilder.forServer(
                         new OpenSslCachingX509KeyManagerFactory(new SingleKeyManagerFactory(keys)));
         return builder.sslProvider(chosen)
-                .trustManager(
-                        new DeferredClientTrustManager(List.of())) // This avoids needlessly loading the system's CAs.
+                .trustManager(new DeferredClientTrustManager(
+                        List.of())) // An explicit trust manager avoids needlessly loading the system's CAs.
                 .protocols("TLSv1.3", "TLSv1.2")
                 .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE);
     }

@@ -24,7 +24,10 @@ public final class SwitchableListener {
 
     private boolean closed;
 
-    /** Does not listen yet. Port 0 chooses a port at the first opening, and keeps it. */
+    /**
+     * Creates a listener that is not listening yet. With port 0, a free port is chosen when the socket is first opened,
+     * and is reused afterwards.
+     */
     public SwitchableListener(ServerBootstrap bootstrap, InetSocketAddress address) {
         this.bootstrap = bootstrap;
         this.address = address;

@@ -26,7 +26,9 @@ public final class TlsExporter {
     private static final int SHA384_OCTETS = 48;
     private static final @Nullable Method EXPORT = find();
 
-    /** Whether a session class overrides the inherited method, which only throws. */
+    /**
+     * Caches, for each {@code SSLSession} class, whether it overrides the inherited export method, which only throws.
+     */
     private static final ClassValue<Boolean> EXPORTING = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> kind) {

@@ -19,7 +19,7 @@ import org.trestle.node.shell.LocalTerminal;
  */
 public final class BackupMain {
     static {
-        Locale.setDefault(Locale.ROOT); // see Main
+        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
     }
 
     private BackupMain() {}
@@ -27,12 +27,12 @@ public final class BackupMain {
     /** Runs the command; {@code typed} holds the arguments after {@code backup}. */
     public static void main(String[] typed) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
-            root.setLevel(Level.OFF); // print only the command's result
+            root.setLevel(Level.OFF); // Suppress log output, so that only the command's result is printed.
         }
         List<String> words = new ArrayList<>(Main.decodeArguments(typed));
         words.add(0, "backup");
         words.removeIf(word -> word.startsWith("--node="));
-        int node = words.indexOf("--node"); // every command accepts this option, but this one ignores it
+        int node = words.indexOf("--node"); // Every command accepts this option, but this command ignores it.
         if (node >= 0) {
             words.subList(node, Math.min(node + 2, words.size())).clear();
         }

@@ -65,7 +65,7 @@ final class CertificateReloader implements AutoCloseable {
             }
             monitor.succeeded();
         } catch (RuntimeException failure) {
-            monitor.failed(failure); // An exception would cancel the periodic task.
+            monitor.failed(failure); // The exception is not rethrown, because that would cancel the periodic task.
         }
     }
 

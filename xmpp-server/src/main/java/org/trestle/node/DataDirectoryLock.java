@@ -83,7 +83,7 @@ final class DataDirectoryLock implements AutoCloseable {
         try {
             lock.close();
         } catch (IOException unlockedAnyway) {
-            return; // the operating system releases the lock when the process exits
+            return; // The failure is harmless, because the operating system releases the lock when the process exits.
         }
     }
 }

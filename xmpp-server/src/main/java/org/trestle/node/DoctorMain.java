@@ -28,7 +28,7 @@ import org.trestle.node.shell.StartCommand;
  */
 public final class DoctorMain {
     static {
-        Locale.setDefault(Locale.ROOT); // see Main
+        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
     }
 
     private static final String JSON = "--json";

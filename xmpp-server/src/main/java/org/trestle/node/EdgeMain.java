@@ -27,7 +27,7 @@ import org.trestle.node.shell.ConsoleException;
 /** The entry point of {@code trestle edge}, which runs an edge, and of {@code trestle edge init}, which prepares its enrollment. */
 public final class EdgeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // see Main
+        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
     }
 
     static final String USAGE = """

@@ -133,7 +133,9 @@ public final class Main {
         }
         Logs.set(config.node().log());
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
-            System.setProperty("io.netty.handler.ssl.noOpenSsl", "true"); // also applies to connections between nodes
+            System.setProperty(
+                    "io.netty.handler.ssl.noOpenSsl",
+                    "true"); // The selected TLS provider also applies to connections between nodes.
         }
         return run(config, err);
     }

@@ -73,7 +73,7 @@ final class NodeAuthentication {
                 timers::nanos);
     }
 
-    /** The thread exists only while it has work. */
+    /** Creates the executor for the cleanup. Its thread exists only while it has work. */
     private static ExecutorService cleanupThread() {
         return new ThreadPoolExecutor(
                 0,

@@ -62,7 +62,9 @@ record NodeOptions(
                 ReachabilityConfig.read(options),
                 Installation.current().startCommand(file, data),
                 options.given());
-        BridgeConfig.read(options); // Only the call bridge uses these options, but a mistake in them is reported.
+        BridgeConfig.read(
+                options); // Only the call bridge uses these options, but they are read here so that invalid values are
+                          // reported.
         all.checkShared(options);
         return all;
     }

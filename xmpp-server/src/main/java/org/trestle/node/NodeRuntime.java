@@ -75,7 +75,7 @@ final class NodeRuntime {
         // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        Capabilities.described(); // preloads and links the classes of all commands
+        Capabilities.described(); // This call loads and links the classes of all commands in advance.
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
         settings = new SharedSettings(cluster.tables());

@@ -44,7 +44,7 @@ final class SharedPortService implements Capability {
     private final List<SharedPort> ports = new ArrayList<>();
     private final List<Meter> meters = new ArrayList<>();
 
-    /** The dependencies. */
+    /** The dependencies of the shared port. */
     record Dependencies(
             NodeOptions config,
             EventLoopGroup loops,

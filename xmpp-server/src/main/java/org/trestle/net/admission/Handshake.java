@@ -15,7 +15,7 @@ public final class Handshake {
     final Preference preference;
     final ScheduledExecutorService loop;
 
-    /** When the handshake asked for admission. */
+    /** The time at which the handshake requested admission. */
     final long requested;
 
     final CompletableFuture<Boolean> admitted = new CompletableFuture<>();

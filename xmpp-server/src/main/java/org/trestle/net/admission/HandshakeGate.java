@@ -29,18 +29,21 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * Admits a bounded number of handshakes at a time, queues a bounded number, and refuses the rest before any expensive work is done.
- * An admitted handshake is never interrupted. Thread-safe.
+ * Admits a bounded number of login handshakes at a time, queues a bounded number, and refuses the rest before any
+ * expensive work is done. An admitted handshake is never interrupted. Thread-safe.
  *
- * <p>Two limits pace the admissions. Only a few handshakes start per turn of the event loops, so established connections and
- * admitted handshakes are served first when the processors are the bottleneck. Slots bound the handshakes in progress when something
- * else is, such as key derivation or the replicated log. A slot {@linkplain SlotLease expires} while the node waits for the peer, so slow peers cannot hold
- * the slots.
+ * <p>Two limits pace the admissions. Only a few handshakes start per event loop iteration, so established connections
+ * and admitted handshakes are served first when the processors are the bottleneck. Slots bound the handshakes in
+ * progress when something else is, such as key derivation or the replicated log. A slot {@linkplain SlotLease expires}
+ * while the node waits for the peer, so slow peers cannot hold the slots.
  */
 public final class HandshakeGate {
     private static final long SWEEP_MILLIS = 50;
 
-    /** Which queue is served first, in rotation. The lower preferences keep a share and cannot starve. */
+    /**
+     * The rotation that determines which queue is served first. The less preferred queues also appear in it, so they
+     * cannot starve.
+     */
     private static final List<Preference> ROTATION = List.of(
             Preference.RESERVED,
             Preference.RETURNING,
@@ -68,7 +71,7 @@ public final class HandshakeGate {
     /** Slots that are occupied until the node has completed some work. */
     private int working;
 
-    /** Handshakes whose event loop has not completed a turn since they were admitted. */
+    /** The handshakes whose event loop has not completed an iteration since they were admitted. */
     private int starting;
 
     private int queued;
@@ -130,7 +133,10 @@ public final class HandshakeGate {
         return refuses(peer, tlsCompleted, 0);
     }
 
-    /** Like the other form, after {@code ahead} accepted connections that are expected to request a slot as new logins. */
+    /**
+     * Returns true, and counts a refusal, if a handshake from this address would be refused after {@code ahead} other
+     * accepted connections have requested a slot as new logins.
+     */
     public boolean refuses(ConnectionPeer peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {
             if (queued == 0) {

@@ -19,7 +19,11 @@ final class HandshakeQueue {
         this.capacity = capacity;
     }
 
-    /** @param ahead handshakes that are expected to enter the queue first */
+    /**
+     * Returns whether the queue has room for another handshake from this address.
+     *
+     * @param ahead the number of handshakes that are expected to enter the queue first
+     */
     boolean hasRoom(String address, int ahead) {
         int size = waiting.size() + ahead;
         return size < capacity / 2 || (size < capacity && perAddress.getOrDefault(address, 0) < FAIR_SHARE);

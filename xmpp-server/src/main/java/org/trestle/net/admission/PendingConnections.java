@@ -41,7 +41,8 @@ public final class PendingConnections {
     }
 
     /**
-     * Adds the capacity that sessions do not use to the limit, so that a node can hold a burst of clients that it has room for.
+     * Raises the limit on pending connections by the unused session capacity, so that a node accepts a burst of clients
+     * if it has room for their sessions.
      *
      * @param unusedSessions must be thread-safe and must not block
      */
@@ -61,10 +62,10 @@ public final class PendingConnections {
 
     /** The connections that one limit applies to. */
     private static final class Group {
-        /** In order of arrival. */
+        /** The connections that have not started a handshake, in order of arrival. */
         final Set<Connection> idle = new LinkedHashSet<>(4);
 
-        /** In the order in which their grace periods end. */
+        /** The connections that have started a handshake, in the order in which their grace periods end. */
         final Set<Connection> started = new LinkedHashSet<>(4);
 
         int size() {

@@ -1,6 +1,9 @@
 package org.trestle.net.admission;
 
-/** The queues of a {@link HandshakeGate}, from most to least preferred. */
+/**
+ * The priority classes of login handshakes, from highest to lowest. A {@link HandshakeGate} has one queue for each
+ * class.
+ */
 enum Preference {
     /** The address belongs to an operator or to infrastructure such as the Jitsi focus. */
     RESERVED,

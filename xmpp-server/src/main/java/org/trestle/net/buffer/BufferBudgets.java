@@ -13,7 +13,10 @@ import org.trestle.cluster.budget.Resource;
  * @param httpConnections HTTP connections that have not become WebSockets
  */
 public record BufferBudgets(SheddingBudget input, SheddingBudget output, SheddingBudget httpConnections) {
-    /** A consumer whose input stays within this size is neither charged nor shed. It covers a login or an operator's command. */
+    /**
+     * Buffered input up to this size does not count against the budget, and never causes its connection to be closed.
+     * The size is enough for a login or an operator's command.
+     */
     public static final int FREE_INPUT_BYTES = 4096;
 
     private static final int HEAP_BYTES_PER_HTTP_CONNECTION = 128 * 1024;
@@ -39,7 +42,10 @@ public record BufferBudgets(SheddingBudget input, SheddingBudget output, Sheddin
                 new SheddingBudget(Resource.HTTP_CONNECTIONS, httpConnections, registry));
     }
 
-    /** Returns what to charge for this much input. Rounding makes most updates of an account free of locking. */
+    /**
+     * Returns the bytes to charge to the budget for this much buffered input. The value is rounded, so that most
+     * updates do not change the charge and need no lock.
+     */
     public static long inputCharge(long bytes) {
         return bytes <= FREE_INPUT_BYTES ? 0 : (bytes + 1023) & -1024;
     }

@@ -33,7 +33,7 @@ public final class BufferGuard extends ChannelDuplexHandler {
     /** TLS key updates and WebSocket pongs are no larger than this. */
     private static final int MAX_CONTROL_REPLY_BYTES = 192;
 
-    /** Selects the output that is charged. */
+    /** Selects which output of the connection counts against the output budget. */
     public enum Output {
         /** All output, up to {@link #MAX_UNREAD_BYTES}. */
         BEFORE_LOGIN,
@@ -80,7 +80,8 @@ public final class BufferGuard extends ChannelDuplexHandler {
     /** Returns the guard that the accepting port has installed. */
     public static BufferGuard of(Channel channel) {
         BufferGuard guard = channel.pipeline().get(BufferGuard.class);
-        // A closed channel has lost its handlers. A guard outside the pipeline charges nothing.
+        // A closed channel has no handlers left, so the caller gets a guard that is outside the pipeline and charges
+        // nothing.
         if (guard == null) {
             guard = new BufferGuard(channel, Detached.BUDGETS);
             guard.removed = true;
@@ -175,7 +176,7 @@ public final class BufferGuard extends ChannelDuplexHandler {
         });
     }
 
-    /** Only what the socket does not accept is charged. */
+    /** Flushes the output. Only the bytes that the socket does not accept count against the output budget. */
     @Override
     public void flush(ChannelHandlerContext context) {
         flushing = true;

@@ -14,11 +14,15 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A budget for memory that is already in use when it is charged. Instead of refusing the latest consumer, it sheds the largest
- * consumer of the lowest priority, and the oldest among equals. Thread-safe.
+ * A budget for memory that is already in use when it is charged. When the limit is exceeded, the budget does not refuse
+ * the latest consumer. It sheds (forces to free its memory) the largest consumer of the lowest priority, and the oldest
+ * among equals. Thread-safe.
  */
 public final class SheddingBudget {
-    /** A priority that uses less than this fraction of the limit is spared, so that higher priorities cannot lock it out. */
+    /**
+     * The consumers of a priority are not shed while they together use less than this fraction of the limit, so that
+     * higher priorities cannot starve them.
+     */
     private static final int SPARED_FRACTION = 8;
 
     private static final Comparator<Account> SHED_FIRST = Comparator.<Account>comparingLong(account -> -account.amount)
@@ -29,7 +33,7 @@ public final class SheddingBudget {
     private final Map<Priority, Tier> tiers = new EnumMap<>(Priority.class);
     private long sequence;
 
-    /** The accounts of one priority that have something charged. */
+    /** The consumers of one priority that currently use memory. */
     private static final class Tier {
         final NavigableSet<Account> accounts = new TreeSet<>(SHED_FIRST);
         long total;
@@ -52,7 +56,7 @@ public final class SheddingBudget {
         return budget.used();
     }
 
-    /** The use of one consumer. Only one thread at a time may update it. */
+    /** The memory use of one consumer. Only one thread at a time may update it. */
     public final class Account {
         private final Runnable shed;
         private volatile long amount;

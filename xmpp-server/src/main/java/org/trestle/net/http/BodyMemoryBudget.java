@@ -3,8 +3,9 @@ package org.trestle.net.http;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the memory of request bodies, and limits that of operators. The bodies of other clients are charged to the budget for
- * input buffers instead, so those clients cannot use up this allowance. Thread-safe.
+ * Tracks the memory that HTTP request bodies occupy, and limits the total for requests from operators. The bodies of
+ * other clients are charged to the budget for input buffers instead, so those clients cannot use up the operators'
+ * allowance. Thread-safe.
  */
 final class BodyMemoryBudget {
     /** This much of each body is not counted, and is read without checking credentials first. */

@@ -103,7 +103,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private long bufferedBytes() {
         long undecoded = undecodedBytes();
-        // Every four bytes of an incomplete head may be a parsed field.
+        // The estimate assumes the worst case, in which every four bytes of an incomplete request head become one
+        // parsed header field.
         long fields = Math.min(undecoded / 4, LimitedHeaders.MAX_FIELDS);
         long bytes =
                 gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * IncomingRequest.FIELD_OVERHEAD_BYTES;
@@ -114,7 +115,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         return closing == null ? bytes : 0;
     }
 
-    /** Sets the priority for the current request, and makes this connection the last of that priority to be shed. */
+    /**
+     * Sets the priority of the current request. Among the connections of that priority, this one becomes the last to be
+     * closed when a budget is exceeded.
+     */
     private void priority(ChannelHandlerContext context, Priority priority) {
         if (!context.isRemoved()) {
             guard.priority(priority);

@@ -25,7 +25,7 @@ public final class HttpProxies {
 
     /** The header in which the proxies name the client. */
     public enum ClientHeader {
-        /** The first of the following headers that a request contains. */
+        /** Uses the first of the other headers in this enum that the request contains. */
         AUTO,
         X_FORWARDED_FOR,
         FORWARDED,
@@ -83,8 +83,8 @@ public final class HttpProxies {
                     Objects.requireNonNullElse(ForwardingHeaders.address(entry), ConnectionPeer.UNKNOWN);
             peer = peer.reporting(reported, proxy.server(), ConnectionPeer.Path.PROXY);
             hop++;
-            // The next entry was written by the host that this one names, so it counts only if that host is a proxy
-            // too.
+            // The next entry was written by the host that the current entry names, so it is trusted only if that host
+            // is a configured proxy too.
             if (!peer.client().equals(reported) || !peer.isIn(configured)) {
                 break;
             }
@@ -104,7 +104,10 @@ public final class HttpProxies {
         return hasPort || port == 0 || port == (secure ? 443 : 80) ? host : host + ":" + port;
     }
 
-    /** A proxy passes on the headers that it does not write itself, so headers that disagree may be the client's own. */
+    /**
+     * Selects the header that names the client. A proxy passes on the headers that it does not write itself, so if the
+     * headers disagree, the client may have forged one of them.
+     */
     private ClientHeader select(ConnectionPeer proxy, ForwardingHeaders headers) {
         List<ClientHeader> present = PRECEDENCE.stream()
                 .filter(header -> !headers.clients(header).isEmpty())

@@ -63,7 +63,7 @@ public final class HttpServer implements PortService {
      * @param proxies the peers that may use plaintext and send forwarding headers
      */
     public record Settings(List<HttpRoute> routes, Supplier<SslContext> tls, HttpProxies proxies, HttpLimits limits) {
-        /** Accepts any of the forwarding headers from these proxies. */
+        /** Creates settings that accept any of the forwarding headers from these proxies. */
         public Settings(
                 List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
             this(routes, tls, new HttpProxies(proxies, HttpProxies.ClientHeader.AUTO), limits);

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Locale;
 import org.trestle.turn.policy.IpNetwork;
 
-/** Tells addresses and names that work only inside a private network from the others, so that redirects do not send clients astray. */
+/**
+ * Distinguishes the addresses and names that work only inside a private network from public ones, so that a client is
+ * never redirected to a host that it cannot reach.
+ */
 public final class AddressScope {
     /** Loopback, private (RFC 1918, RFC 4193), shared (RFC 6598) and link-local addresses. */
     private static final List<IpNetwork> INTERNAL_NETWORKS = List.of(

@@ -20,7 +20,10 @@ public final class ProxyProtocol {
     private final Predicate<InetAddress> optional;
     private final PeerLogLimiter proxyWarnings = new PeerLogLimiter();
 
-    /** Anybody can trigger these warnings, so they must not use up the limit of those about configured proxies. */
+    /**
+     * Limits the warnings about untrusted peers. Any peer can trigger them, so they must not share a rate limit with
+     * the warnings about configured proxies.
+     */
     private final PeerLogLimiter untrustedWarnings = new PeerLogLimiter();
 
     /** The result of reading the first bytes of a connection. */
@@ -46,7 +49,7 @@ public final class ProxyProtocol {
         this.optional = optional;
     }
 
-    /** Returns the rules of a port that accepts a header from nobody. */
+    /** Returns the rules of a port that accepts no PROXY protocol header from any peer. */
     public static ProxyProtocol none() {
         return new ProxyProtocol("trestle.proxy-protocol", address -> false, address -> false);
     }

@@ -15,7 +15,7 @@ import org.trestle.net.admission.HandshakeGate;
 public record SharedLimits(int undecided, int undecidedPerAddress, Duration decision, HandshakeGate gate) {
     public static final SharedLimits DEFAULT = new SharedLimits(10_000, 100, Duration.ofSeconds(10));
 
-    /** Admits every TLS handshake at once. */
+    /** Creates limits that admit every TLS handshake immediately. */
     public SharedLimits(int undecided, int undecidedPerAddress, Duration decision) {
         this(undecided, undecidedPerAddress, decision, HandshakeGate.unlimited());
     }

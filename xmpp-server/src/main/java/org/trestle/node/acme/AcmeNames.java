@@ -15,7 +15,7 @@ import org.trestle.node.ports.PublicNames;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 
-/** Selects the DNS names of the cluster's certificate. All names are in lower-case ASCII. Thread-safe. */
+/** Selects the DNS names of the cluster's ACME certificate. All names are in lower-case ASCII. Thread-safe. */
 public final class AcmeNames {
     /** The suffixes of Jitsi's Docker images and of Kubernetes, which exist in no DNS zone that a CA can query. */
     private static final List<String> INTERNAL_SUFFIXES = List.of(".jitsi", ".svc", ".svc.cluster.local");

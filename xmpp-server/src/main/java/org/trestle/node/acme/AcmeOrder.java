@@ -65,7 +65,7 @@ final class AcmeOrder {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * The dependencies.
+     * The dependencies of an order.
      *
      * @param shared whether this node has a shared port for TLS-ALPN-01
      */
@@ -203,7 +203,8 @@ final class AcmeOrder {
             try {
                 return login.newOrder().domains(names).replaces(replaces).create();
             } catch (AcmeServerException | AcmeProtocolException refused) {
-                // The certificate may be marked as replaced already, or lack the authority key identifier.
+                // The CA may refuse the reference to the previous certificate if that is already marked as replaced, or
+                // lacks the authority key identifier.
                 log.debug("ordering without a predecessor: {}", refused.getMessage());
             }
         }

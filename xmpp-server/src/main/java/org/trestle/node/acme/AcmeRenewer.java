@@ -45,7 +45,10 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
 
     private static final Duration INITIAL_BACKOFF = Duration.ofMinutes(5);
 
-    /** The first backoff of an order that only lacks the download, which counts against no rate limit. */
+    /**
+     * The initial backoff after a failed certificate download. It is short, because a download counts against no rate
+     * limit of the CA.
+     */
     private static final Duration INITIAL_DOWNLOAD_BACKOFF = Duration.ofSeconds(2);
 
     private static final Duration MAX_BACKOFF = Duration.ofHours(24);
@@ -72,15 +75,15 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant nextCheck = Instant.EPOCH;
 
-    /** The fingerprint of the plan that this node attempted last. */
+    /** The fingerprint of the order plan that this node attempted last. */
     private String lastAttempted = "";
 
-    /** What started a check. */
+    /** The event that started a check of the certificate. */
     private enum Trigger {
         TIMER,
-        /** SIGHUP, which skips the backoff. */
+        /** The node has received SIGHUP. The check ignores the backoff. */
         SIGNAL,
-        /** A command, which also orders a certificate that is not due. */
+        /** An operator has run a command. A certificate is ordered even if none is due. */
         COMMAND
     }
 
@@ -256,7 +259,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             return;
         }
         String fingerprint = plan.fingerprint(parts.config().directory().toString());
-        // The backoff of another plan does not apply. It is skipped only once, because nodes may have different plans.
+        // The backoff does not apply if the failed order had a different plan. This node skips it only once per plan,
+        // because nodes may have different plans.
         boolean newPlan = !fingerprint.equals(before.plan()) && !fingerprint.equals(lastAttempted);
         if (trigger == Trigger.TIMER && !newPlan && now.isBefore(before.next())) {
             return;
@@ -289,7 +293,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         }
     }
 
-    /** Runs a claimed order, and releases the claim. */
+    /** Performs the order that this node has claimed in the replicated state, and then releases the claim. */
     private void execute(OrderPlan plan, int failuresBefore)
             throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
         log.info(

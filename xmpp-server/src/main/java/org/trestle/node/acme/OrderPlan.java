@@ -7,11 +7,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to order, and why.
+ * Describes the certificate to order from the CA, and the reason for the order.
  *
  * @param names the names to request
  * @param required the names that must be validated; any other name is omitted if the CA does not validate it
- * @param current the names of the current certificate if only a difference in names justifies the order, otherwise empty
+ * @param current the names of the current certificate if only a difference in names justifies the order, otherwise
+ *     empty
  * @param replaces the current certificate if the same CA issued it (RFC 9773 section 5)
  */
 record OrderPlan(
@@ -36,7 +37,10 @@ record OrderPlan(
         }
     }
 
-    /** Returns a text that differs between two plans if the failure of one says nothing about the other. */
+    /**
+     * Returns a text that identifies this plan. The backoff after a failed order applies only to plans with the same
+     * text.
+     */
     String fingerprint(String directory) {
         return directory + " " + new TreeSet<>(names) + (reason == Reason.NAMES_CHANGED ? " names" : "");
     }

@@ -32,14 +32,21 @@ final class RenewalSchedule {
     private static final Duration MAX_POLL_INTERVAL = Duration.ofDays(1);
     private static final Duration DEFAULT_POLL_INTERVAL = Duration.ofHours(6);
 
-    /** A newer certificate is not renewed, so that a CA whose windows are always in the past cannot cause a loop. */
+    /**
+     * A certificate younger than this is not renewed, so that a CA whose renewal windows are always in the past cannot
+     * cause a loop of orders.
+     */
     private static final Duration MIN_CERTIFICATE_AGE = Duration.ofHours(1);
 
     private final AcmeConfig config;
     private final AcmeStore store;
     private volatile @Nullable Suggestion latestSuggestion;
 
-    /** @param renewAt null if the CA has not suggested a window */
+    /**
+     * The renewal time that the CA has suggested for a certificate, and when to poll again.
+     *
+     * @param renewAt null if the CA has not suggested a window
+     */
     private record Suggestion(
             X509Certificate certificate, @Nullable Instant renewAt, Instant nextPoll) {}
 

@@ -155,7 +155,8 @@ final class BackupDiff {
             put(saved);
         }
         if (running && BackupTables.holdsNames(saved.table()) && now.get(DeletedNames.TABLE, saved.key()) != null) {
-            // The former holder of the name is back, so a pending cleanup must not remove the restored affiliations.
+            // The deleted account or call bridge is restored, so a pending cleanup of its name must not remove the
+            // restored affiliations.
             sink.accept(new Change.Op(DeletedNames.TABLE, saved.key(), new byte[0], true, Change.ANY));
         }
     }

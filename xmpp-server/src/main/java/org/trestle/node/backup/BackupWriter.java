@@ -38,7 +38,11 @@ final class BackupWriter {
         List<String> names = new ArrayList<>(
                 tables.names().stream().filter(BackupTables::isSaved).toList());
         names.remove(BackupTables.ACCOUNTS);
-        names.add(0, BackupTables.ACCOUNTS); // Even if empty: it determines the owners of other rows.
+        names.add(
+                0,
+                BackupTables
+                        .ACCOUNTS); // The accounts table comes first even if it is empty, because it determines the
+                                    // owners of other rows.
         return names;
     }
 

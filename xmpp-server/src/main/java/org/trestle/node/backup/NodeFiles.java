@@ -152,7 +152,7 @@ public final class NodeFiles {
         }
     }
 
-    /** The key, certificate and bundle of a source, in this order; empty when it has none. */
+    /** Returns the key, certificate and bundle of a source in this order, or an empty list if the source has none. */
     static List<PkiFile> of(Map<String, byte[]> files, Source source) {
         List<PkiFile> found = new ArrayList<>();
         for (Role role : Role.values()) {

@@ -126,7 +126,8 @@ final class RollbackProcedure {
             differences.restoreOccupiedRooms(tables);
         }
         if (!tracksDeletions) {
-            // The rooms of an older backup may name accounts that had been deleted; this starts the search for them.
+            // The rooms of an older backup may refer to deleted accounts. Deleting this marker starts the search for
+            // such references.
             Await.done(
                     tables.commit(Change.of()
                             .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)

@@ -205,7 +205,7 @@ public final class ClusterCommands implements Capability {
     private InviteResult invite(Request request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
-        // The role check excludes a joining node, which does not know yet that it is clustered.
+        // The role is checked too, because a joining node does not know yet that it is clustered.
         if (!status.clustered() && status.role() == NodeRole.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }

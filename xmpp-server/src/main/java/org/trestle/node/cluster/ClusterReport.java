@@ -158,7 +158,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
-                text.append('\n'); // the notice gives the cause and the remedy
+                text.append('\n'); // The notice below gives the cause and the remedy.
                 return;
             }
             text.append(" It recovers automatically ");

@@ -202,7 +202,7 @@ final class HoconFile {
             throw notUtf8(name, origin);
         }
         if (name.equals("trestle.domain")) {
-            return; // Its own error suggests the intended domain.
+            return; // The domain is validated separately, with an error message that suggests the intended domain.
         }
         char first = text.charAt(0);
         char last = text.charAt(text.length() - 1);

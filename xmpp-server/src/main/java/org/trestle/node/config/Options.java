@@ -219,7 +219,10 @@ public final class Options {
         }
     }
 
-    /** HOCON reads NULL and Null as text, which would silently become a file or host name. */
+    /**
+     * Returns whether the option is null in any letter case. HOCON reads NULL and Null as text, which would silently
+     * become a file or host name.
+     */
     private boolean isNull(String name) {
         return value(name).valueType() == ConfigValueType.NULL
                 || (value(name).unwrapped() instanceof String text && text.equalsIgnoreCase("null"));

@@ -37,7 +37,7 @@ final class ValueSpelling {
         return parsed(quantity.group(1) + standard).getDuration("value");
     }
 
-    /** A kilobyte has 1000 bytes and a kibibyte 1024, as in HOCON. */
+    /** Parses a size in bytes. A kilobyte has 1000 bytes and a kibibyte 1024, as in HOCON. */
     static long bytes(String text) {
         Matcher quantity = quantity(text);
         String unit = quantity.group(2).toLowerCase(Locale.ROOT);

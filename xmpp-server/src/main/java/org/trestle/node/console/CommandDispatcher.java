@@ -73,7 +73,7 @@ public final class CommandDispatcher implements Console {
         } catch (ConsoleException refused) {
             answer = CommandResult.failed(String.valueOf(refused.getMessage()));
         } catch (RuntimeException internalError) {
-            // Last-resort handler: the operator gets a short message, and the log gets the stack trace.
+            // This is the last-resort handler: the operator gets a short message, and the log gets the stack trace.
             log.error("console: internal error in {}", invocation.program(), internalError);
             answer = CommandResult.failed("internal error (see the node's log for details): " + internalError);
         }
@@ -91,7 +91,8 @@ public final class CommandDispatcher implements Console {
         }
         typed.addAll(invocation.arguments());
         if (typed.size() > 1
-                && typed.get(0).equals("trestle")) { // the shell form of a command, entered at the SSH prompt
+                && typed.get(0)
+                        .equals("trestle")) { // The operator has entered the shell form of a command at the SSH prompt.
             typed.remove(0);
         }
         boolean json = typed.remove(JSON);

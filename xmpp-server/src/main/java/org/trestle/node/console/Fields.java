@@ -178,7 +178,8 @@ public final class Fields<T> implements Schema<T> {
     public void describe(JsonGenerator json) throws IOException {
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
-        Set<String> described = new HashSet<>(); // a name may have two labels, of which only one is shown at a time
+        Set<String> described =
+                new HashSet<>(); // A JSON field may be declared with two labels, of which only one is shown at a time.
         for (Field<T, ?> field : fields) {
             if (described.add(field.name())) {
                 field.describe(json);
@@ -190,7 +191,7 @@ public final class Fields<T> implements Schema<T> {
                 .map(Field::name)
                 .distinct()
                 .toList();
-        if (!required.isEmpty()) { // some JSON Schema versions forbid an empty list
+        if (!required.isEmpty()) { // Some JSON Schema versions forbid an empty list of required properties.
             json.writeArrayFieldStart("required");
             for (String name : required) {
                 json.writeString(name);

@@ -26,7 +26,7 @@ public record Finding(
 
     /** The layers, from lowest to highest. */
     public enum Layer {
-        /** Disk, clock, files, ports. */
+        /** The host: its disk, clock, files and ports. */
         MACHINE,
         CLUSTER,
         /** A service that is disabled or not configured. */

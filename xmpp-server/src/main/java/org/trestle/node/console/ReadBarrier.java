@@ -40,7 +40,7 @@ public final class ReadBarrier {
                 .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
                 .sorted()
                 .toList();
-        int others = status.peers().size() / 2; // together with this node, these form a majority
+        int others = status.peers().size() / 2; // Together with this node, these nodes form a majority.
         return others == 0 || lastContacts.size() < others
                 ? ""
                 : ", from " + DurationText.format(lastContacts.get(others - 1)) + " ago";

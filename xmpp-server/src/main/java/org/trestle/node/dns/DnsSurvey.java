@@ -51,7 +51,7 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
         services.values()
                 .forEach(servers ->
                         servers.forEach(tries -> records(tries).forEach(record -> targets.add(record.getTarget()))));
-        targets.remove(Name.root); // the target "." means that the service is not available
+        targets.remove(Name.root); // The SRV target "." means that the service is not available.
         services.keySet().forEach(wanted -> targets.add(DnsReply.name(wanted.domain())));
         Map<Name, CompletionStage<List<DnsReply>>> asked = new LinkedHashMap<>();
         for (Name target : targets) {
@@ -73,7 +73,7 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /** All addresses of a host that any resolver knows. */
+    /** Returns all addresses of a host that any resolver knows. */
     Set<InetAddress> addresses(Name host) {
         return hosts.getOrDefault(host, List.of()).stream()
                 .flatMap(reply -> reply.records().stream())

@@ -35,10 +35,10 @@ final class ExpectedRecords {
     record ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {}
 
     /**
-     * A node.
+     * A node of the cluster, as it should appear in DNS.
      *
-     * @param host the name or address at which clients reach it
-     * @param relay null while it runs no relay
+     * @param host the name or address at which clients reach the node
+     * @param relay the node's TURN relay, or null while it runs none
      */
     record Node(
             String name,
@@ -46,10 +46,14 @@ final class ExpectedRecords {
             int clientPort,
             @Nullable Relay relay) {}
 
-    /** @param tlsPort 0 when there is none */
+    /**
+     * The TURN relay of a node.
+     *
+     * @param tlsPort 0 if the relay has no TLS port
+     */
     record Relay(String host, int port, int tlsPort) {}
 
-    /** One record. */
+    /** One DNS record that the zone should contain. */
     record ZoneRecord(String owner, String type, String data) {
         @Override
         public String toString() {

@@ -14,7 +14,7 @@ final class ZoneRecordFormat {
 
     private ZoneRecordFormat() {}
 
-    /** Reads what an operator typed. */
+    /** Parses a record that an operator has entered. */
     static Record of(String text) throws ConsoleException {
         String example = ", such as: xmpp1.example.com. IN A 10.0.0.1";
         if (text.lines().count() != 1 || text.startsWith("$")) {
@@ -48,7 +48,7 @@ final class ZoneRecordFormat {
                 new ByteArrayInputStream((text + "\n").getBytes(StandardCharsets.UTF_8)),
                 Name.root,
                 DEFAULT_TTL_SECONDS)) {
-            lines.disableIncludes(); // a record must not be able to include a file from this host
+            lines.disableIncludes(); // A record must not be able to include a file from this host.
             return lines.nextRecord();
         }
     }

@@ -12,7 +12,7 @@ import org.trestle.node.console.Request;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 
-/** {@code node …}: the commands that drain this node before it is stopped. */
+/** The {@code node} commands, which drain this node before it is stopped. */
 public final class DrainCommands implements Capability {
     private static final String FORCE = "--force";
     private static final String WAIT = "--wait";

@@ -36,7 +36,7 @@ public final class NodeDrain {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    /** A restarted node clears its draining mark within this time. */
+    /** A restarted node removes its entry from the replicated table of draining nodes within this time. */
     private static final Duration MARK_CLEAR_TIME = Duration.ofSeconds(3);
 
     /** How long {@code --wait} waits for other nodes to rejoin before it refuses to drain. */
@@ -65,7 +65,10 @@ public final class NodeDrain {
                         && dependencies.xmpp().status().running());
     }
 
-    /** Keeps the replicated draining mark up to date, and clears the one from before a restart. */
+    /**
+     * Keeps this node's entry in the replicated table of draining nodes up to date, and removes an entry from before a
+     * restart.
+     */
     void watchServingState() {
         serving = dependencies.cluster().onServing(serves -> {
             if (serves) {
@@ -136,7 +139,7 @@ public final class NodeDrain {
         }
     }
 
-    /** The names of the other nodes that are draining. */
+    /** Returns the names of the other nodes that are draining. */
     private List<String> drainingPeers(ClusterStatus status) {
         return status.peers().stream()
                 .filter(peer -> peer.up() && !peer.id().equals(status.self()) && draining.contains(peer.id()))
@@ -144,7 +147,7 @@ public final class NodeDrain {
                 .toList();
     }
 
-    /** Why the cluster cannot spare this node, or null if it can. */
+    /** Returns why the cluster cannot spare this node, or null if it can. */
     private @Nullable String reasonToRefuse(ClusterStatus status) {
         long voters = status.voters();
         if (voters == 1) {

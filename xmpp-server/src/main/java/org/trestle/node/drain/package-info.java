@@ -1,4 +1,7 @@
-/** Draining a node before it is stopped. */
+/**
+ * Drains a node before it is stopped, by moving its leadership, clients, call bridges and new TURN allocations to other
+ * nodes.
+ */
 @NullMarked
 package org.trestle.node.drain;
 

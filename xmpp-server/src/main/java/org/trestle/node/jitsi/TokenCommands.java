@@ -111,7 +111,10 @@ final class TokenCommands {
         }
     }
 
-    /** Nodes of earlier releases would refuse every token if the stored key were anything but one RSA key in PEM. */
+    /**
+     * Encodes the keys for storage. Nodes of earlier releases would refuse every token if the stored key were anything
+     * but one RSA key in PEM.
+     */
     private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
         String encoded = keys.encode();
         if (cluster.level() < Cluster.RESOURCE_LIMITS

@@ -38,12 +38,15 @@ final class LogLimiter extends TurboFilter {
     private final Map<Logger, Statements> loggers = new ConcurrentHashMap<>();
     private final LongAdder suppressedTotal = new LongAdder();
 
-    /** Guards itself and {@link #unreportedOthers}. */
+    /**
+     * The number of suppressed lines of each log statement that have not been reported yet. Its monitor also guards
+     * {@link #unreportedOthers}.
+     */
     private final Map<Statement, Long> unreported = new LinkedHashMap<>();
 
     private long unreportedOthers;
 
-    /** The limit of one statement. */
+    /** The rate limit of one log statement, which depends on its level. */
     enum Rate {
         WARNING(50, 1),
         INFO(200, 10),
@@ -86,7 +89,7 @@ final class LogLimiter extends TurboFilter {
         }
     }
 
-    /** The buckets of one logger. */
+    /** The token buckets of one logger's statements. */
     private final class Statements {
         private final Map<Statement, Bucket> recent = new LinkedHashMap<>(16, 0.75f, true);
         private final Map<Rate, Bucket> unseen = new EnumMap<>(Rate.class);
@@ -117,7 +120,10 @@ final class LogLimiter extends TurboFilter {
         this.afterInterval = afterInterval;
     }
 
-    /** Logback calls this for disabled levels too, and without a format for checks such as {@code isDebugEnabled}. */
+    /**
+     * Decides whether a line is logged. Logback calls this for disabled levels too, and without a format for checks
+     * such as {@code isDebugEnabled}.
+     */
     @Override
     public FilterReply decide(
             @Nullable Marker marker,

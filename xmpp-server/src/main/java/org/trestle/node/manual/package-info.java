@@ -1,6 +1,6 @@
 /**
- * Manual pages and what shells complete, made of the commands and of {@code reference.conf}, so that they say what the programs do.
- * Imports {@code console} and below.
+ * Generates the manual pages and the shell completion script from the command definitions and {@code reference.conf},
+ * so that they always match the programs. This package imports {@code console} and the packages that it depends on.
  */
 @NullMarked
 package org.trestle.node.manual;

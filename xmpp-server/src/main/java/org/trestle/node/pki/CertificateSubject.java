@@ -35,7 +35,7 @@ public record CertificateSubject(X500Name name, List<String> names) {
         return ADDRESS.matcher(name).matches() ? name : IDN.toASCII(name);
     }
 
-    /** A subject of names only, the first of which is the common name. */
+    /** Creates a subject that has only names. The first one is the common name. */
     public static CertificateSubject of(List<String> names) {
         X500Name name = new X500NameBuilder(BCStyle.INSTANCE)
                 .addRDN(BCStyle.CN, ascii(names.get(0)))

@@ -87,7 +87,7 @@ public final class DomainCertificateRenewer {
         try {
             present = unpack(identity, now);
         } catch (PkiException unusable) {
-            return null; // the component that presents the certificate reports this error
+            return null; // The component that presents the certificate reports this error.
         }
         try {
             ServerIdentity fresh = CertificateSourceFiles.read(files).identity(now);

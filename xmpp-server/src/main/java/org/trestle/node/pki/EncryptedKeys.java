@@ -87,7 +87,7 @@ public final class EncryptedKeys {
                 return unlock(file.name(), object, password);
             }
         }
-        file.key(); // throws if the file contains no key at all
+        file.key(); // This call throws if the file contains no key at all.
         throw new PkiException(file.name() + " is not locked");
     }
 
@@ -101,7 +101,7 @@ public final class EncryptedKeys {
                 try {
                     return unlock(file.name(), pkcs12, NO_PASSWORD);
                 } catch (PKCSException | PkiException | RuntimeException locked) {
-                    return null; // decrypting with the wrong key can cause any kind of parse error
+                    return null; // Decrypting with the wrong key can cause any kind of parse error.
                 }
             }
         }

@@ -48,7 +48,7 @@ public final class FileChangeDetector {
                 BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
                 stamps.put(file, new Stamp(now.lastModifiedTime(), now.size(), now.fileKey(), Files.isReadable(file)));
             } catch (IOException notThere) {
-                // a missing file is omitted from the result, which also counts as a change
+                // A missing file is omitted from the result, which also counts as a change.
             }
         }
         return stamps;

@@ -35,7 +35,7 @@ record KeyAlgorithm(String name, Support support) {
     /** The clients that can connect to a server with such a key. */
     enum Support {
         EVERYBODY,
-        /** OpenSSL, GnuTLS and Java can connect; browsers and phones cannot. */
+        /** Only some clients can connect: OpenSSL, GnuTLS and Java can, but browsers and phones cannot. */
         FEW,
         /** Java cannot use the key for a server. */
         NOBODY

@@ -87,7 +87,7 @@ public final class NodeCertificates {
         return keys;
     }
 
-    /** The node's own identity. */
+    /** Returns the node's own key and certificate. */
     public ServerIdentity own() {
         return keys.own();
     }
@@ -194,7 +194,10 @@ public final class NodeCertificates {
         expiry.due(fresh, byDomain, clock.get()).forEach(warning -> log.warn("{}", warning));
     }
 
-    /** Programs that were configured to trust the self-signed certificate of an internal domain continue to get it. */
+    /**
+     * Keeps the self-signed certificate for the internal domains that ACME orders omit, because programs may have been
+     * configured to trust that certificate.
+     */
     private void keepSelfSignedForOmittedDomains(ServerIdentity fresh, Map<String, ServerIdentity> byDomain) {
         try {
             if (fresh.equals(issuer.issued(clock.get()))) {
@@ -245,7 +248,7 @@ public final class NodeCertificates {
         problems = List.copyOf(found);
     }
 
-    /** The primary domain; null while there is none. */
+    /** Returns the primary domain, or null while there is none. */
     private @Nullable String domain() {
         String shared = settings.domain();
         return shared == null ? config.domain() : shared;

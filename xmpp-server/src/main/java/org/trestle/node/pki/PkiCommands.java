@@ -159,7 +159,8 @@ public final class PkiCommands implements Capability {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
-            EncryptedKeys.unlock(file, new char[0]); // throws an exception that describes the actual content
+            EncryptedKeys.unlock(
+                    file, new char[0]); // This call throws an exception that describes the actual content of the file.
             throw new ConsoleException(file.name() + " is not locked");
         }
         EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);

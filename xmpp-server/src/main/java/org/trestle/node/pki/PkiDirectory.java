@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
- * The files that operators refer to by name. They are in the directory {@code pki} of the data directory, which only
- * the node's user can access. Installed certificates are stored there in folders named by a hash of their content, so
- * that files with the same name never overwrite each other.
+ * The node's file area, which holds the files that operators refer to by name. It is the directory {@code pki} of the
+ * data directory, which only the node's user can access. Installed certificates are stored there in folders named by a
+ * hash of their content, so that files with the same name never overwrite each other.
  */
 public final class PkiDirectory {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,99}");
@@ -289,7 +289,7 @@ public final class PkiDirectory {
                 try {
                     Files.deleteIfExists(directory.resolve(file));
                 } catch (IOException later) {
-                    // a leftover file is harmless
+                    // The failure is ignored, because a leftover file is harmless.
                 }
             }
         }
@@ -309,7 +309,7 @@ public final class PkiDirectory {
             }
             Files.deleteIfExists(unused);
         } catch (IOException later) {
-            // a leftover folder is harmless
+            // The failure is ignored, because a leftover folder is harmless.
         }
     }
 }

@@ -43,7 +43,7 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
         return PkiReader.read(name, bytes);
     }
 
-    /** The first private key. */
+    /** Returns the first private key in the file. */
     public PrivateKeyInfo key() throws PkiException {
         List<Object> objects = objects();
         for (Object object : objects) {

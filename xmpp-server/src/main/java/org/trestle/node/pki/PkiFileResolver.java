@@ -55,7 +55,7 @@ public final class PkiFileResolver {
         }
     }
 
-    /** The names of all files on the node. */
+    /** Returns the names of all files on the node. */
     List<String> names() throws PkiException {
         TreeSet<String> names = new TreeSet<>(area.list());
         names.addAll(installed().keySet());

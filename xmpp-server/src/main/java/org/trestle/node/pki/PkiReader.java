@@ -132,7 +132,7 @@ final class PkiReader {
                 return der(name, decoded);
             }
         } catch (IllegalArgumentException notBase64) {
-            // not Base64 either; reported below
+            // The text is not Base64 either; the error is reported below.
         }
         throw new PkiException(
                 name + " holds neither keys nor certificates: no line -----BEGIN …----- (PEM), and no DER");

@@ -30,7 +30,7 @@ public final class SelfSignedIdentityStore {
         this.random = random;
     }
 
-    /** The identity for these names, the first of which is the common name. */
+    /** Returns the self-signed identity for these names, the first of which is the common name. */
     public ServerIdentity identity(List<String> names, Instant now) throws PkiException {
         return identity(names, List.of(), now);
     }

@@ -27,7 +27,7 @@ public record ListenAddresses(List<String> names, List<InetAddress> addresses) {
     }
 
     private static List<InetAddress> addresses(String name) throws ConsoleException {
-        if (name.isBlank()) { // the resolver would interpret an empty name as the loopback address
+        if (name.isBlank()) { // The resolver would interpret an empty name as the loopback address.
             throw new ConsoleException("an empty name is neither an address nor an interface of this host");
         }
         try {

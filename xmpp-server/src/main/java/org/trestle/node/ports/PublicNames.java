@@ -18,7 +18,7 @@ import org.trestle.cluster.time.Timers;
 public final class PublicNames {
     private static final Logger LOG = LoggerFactory.getLogger(PublicNames.class);
 
-    /** The leading dot marks a table that a node may drop when it joins a cluster. */
+    /** The replicated table. The leading dot in its name marks a table that a node may drop when it joins a cluster. */
     private static final String TABLE = ".public-names";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -45,7 +45,7 @@ public final class PublicNames {
         cluster.onServing(serving -> update(name, timers));
     }
 
-    /** Also removes the rows of former members. */
+    /** Updates this node's row, and removes the rows of former members. */
     private void update(@Nullable String name, Timers timers) {
         if (!cluster.serving() || Objects.equals(name, of(cluster.self()))) {
             return;

@@ -16,7 +16,7 @@ import org.trestle.node.shell.ConsoleException;
  * logins.
  */
 public final class SessionCommands implements Capability {
-    /** This is longer than the timeout of the RPC to each node. */
+    /** The timeout of the commands, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final SessionQuery query;

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 public record SessionPage(long total, long offset, List<ConnectionInfo> found, List<String> unresponsive) {
     static final SessionPage EMPTY = new SessionPage(0, 0, List.of(), List.of());
 
-    /** The JID of a call bridge is a domain, and that of a session has a resource. */
+    /**
+     * Sorts client sessions before call bridges. A session's JID has a resource, whereas a call bridge's JID is a
+     * domain.
+     */
     private static final Comparator<String> JID_ORDER =
             Comparator.comparing((String jid) -> jid.indexOf('/') < 0).thenComparing(Comparator.naturalOrder());
 

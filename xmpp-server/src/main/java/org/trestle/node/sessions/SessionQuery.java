@@ -95,7 +95,10 @@ public final class SessionQuery {
         return TextRows.encode(rows);
     }
 
-    /** Reads a reply. That of an earlier release has no offset and starts at the first JID, so the page is selected again. */
+    /**
+     * Decodes a reply. The reply of an earlier release has no offset and starts at the first JID, so the page is
+     * selected again.
+     */
     private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
         List<List<String>> rows = TextRows.decode(reply);
         List<String> counts = rows.get(0);

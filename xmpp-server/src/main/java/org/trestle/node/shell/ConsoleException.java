@@ -8,8 +8,8 @@ public final class ConsoleException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Null stands for {@link ErrorCategory#INVALID}, because that class is not in the only jar that the console programs
-     * load.
+     * The category of the error. Null stands for {@link ErrorCategory#INVALID}, because that class is not in the only
+     * jar that the console programs load.
      */
     private final @Nullable ErrorCategory category;
 

@@ -35,7 +35,10 @@ public final class ConsoleServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ConsoleServer.class);
     private static final int MAX_SOCKET_PATH_BYTES = 107;
 
-    /** Resolving a user name needs a file descriptor too. If none is available, root is reported by its numeric ID. */
+    /**
+     * The names under which the root user may appear. Resolving a user name needs a file descriptor; if none is
+     * available, root is reported by its numeric ID.
+     */
     private static final Set<String> ROOT = Set.of("root", "0");
 
     private static final long IDLE_SECONDS = 60;

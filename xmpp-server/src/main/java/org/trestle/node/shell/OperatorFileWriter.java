@@ -45,7 +45,7 @@ final class OperatorFileWriter {
         }
         Path temporary = target.resolveSibling(target.getFileName().toString().concat(UNFINISHED));
         try {
-            Files.deleteIfExists(temporary); // An interrupted command may have left it.
+            Files.deleteIfExists(temporary); // An interrupted command may have left the temporary file behind.
             return new OperatorFileWriter(
                     name,
                     target,

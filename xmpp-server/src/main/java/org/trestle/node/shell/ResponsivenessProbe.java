@@ -15,7 +15,10 @@ import java.nio.file.Path;
  * running node closes immediately.
  */
 public final class ResponsivenessProbe extends Thread {
-    /** Longer than a busy node needs, and shorter than the timeouts of monitoring systems. */
+    /**
+     * The timeout of the probe, which is longer than a busy node needs, and shorter than the timeouts of monitoring
+     * systems.
+     */
     private static final long TIMEOUT_MILLIS = 2500;
 
     private final Path socket;

@@ -22,7 +22,10 @@ import org.trestle.node.shell.Terminal;
  * disk of an SSH client. Closing it deletes the files that the command did not finish.
  */
 final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, AutoCloseable {
-    /** The limit keeps a scheduled backup that is never removed from filling the disk. */
+    /**
+     * The maximum number of stored output files. It keeps scheduled backups that are never removed from filling the
+     * disk.
+     */
     static final int MAX_FILES = 20;
 
     private final PkiDirectory area;
@@ -77,7 +80,10 @@ final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, Auto
         private final Path temporaryFile;
         private final FileChannel channel;
 
-        /** Reported by {@link #finish}, because callers take an {@link IOException} for a disconnected operator. */
+        /**
+         * The first write failure. {@link #finish} reports it, because callers interpret an {@link IOException} as a
+         * disconnected operator.
+         */
         private @Nullable IOException failure;
 
         OutputFile(String name, Path temporaryFile) throws IOException {

@@ -11,7 +11,7 @@ import org.apache.sshd.server.session.SessionFactory;
  * this also bounds what a peer that does not read can make it buffer.
  */
 final class LimitedSession extends ServerSessionImpl {
-    /** Enough for a key exchange and ten attempts with large keys. */
+    /** The input limit before the login, which is enough for a key exchange and ten attempts with large keys. */
     static final int MAX_BYTES_BEFORE_LOGIN = 64 * 1024;
 
     private long receivedBeforeLogin;

@@ -87,7 +87,10 @@ final class SshAuthenticator implements PasswordAuthenticator, PublickeyAuthenti
         return true;
     }
 
-    /** The library also calls this to test whether a key is acceptable, before the client proves possession of it. */
+    /**
+     * Authenticates a public key. The library also calls this to test whether a key is acceptable, before the client
+     * proves possession of it.
+     */
     @Override
     public boolean authenticate(String name, PublicKey key, ServerSession session) {
         Operator operator = callers.find(name);

@@ -39,7 +39,10 @@ final class SshEndpoint implements AutoCloseable {
 
     private static final int MAX_CHANNELS = 8;
 
-    /** Exceeds the limit on channels, because the threads of a closed connection end a moment later. */
+    /**
+     * The maximum number of SFTP threads. It exceeds the limit on channels, because the threads of a closed connection
+     * end a moment later.
+     */
     private static final int MAX_TRANSFERS = 2 * SshConnectionLimiter.MAX_OPEN_CHANNELS;
 
     private final SshServer server;

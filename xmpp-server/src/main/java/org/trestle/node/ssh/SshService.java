@@ -36,7 +36,10 @@ import org.trestle.xmpp.stream.LoginListener;
  */
 public final class SshService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
-    /** A shell needs a second thread while it runs a command, and the threads of a closed connection end a moment later. */
+    /**
+     * The maximum number of threads. A shell needs a second thread while it runs a command, and the threads of a closed
+     * connection end a moment later.
+     */
     private static final int MAX_THREADS = 3 * SshConnectionLimiter.MAX_OPEN_CHANNELS;
 
     private static final long IDLE_SECONDS = 60;

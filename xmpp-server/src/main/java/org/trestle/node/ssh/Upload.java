@@ -49,7 +49,7 @@ final class Upload implements SeekableByteChannel {
     @Override
     public int write(ByteBuffer source) throws IOException {
         boolean failedBefore = failed;
-        failed = true; // Until this write has succeeded.
+        failed = true; // The upload counts as failed until this write has succeeded.
         if (channel.position() + source.remaining() > MAX_FILE_BYTES) {
             throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }

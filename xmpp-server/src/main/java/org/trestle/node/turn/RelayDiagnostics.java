@@ -45,8 +45,8 @@ final class RelayDiagnostics {
         for (KnownRelay other : alive.size() == 1 ? alive : alive.subList(1, alive.size())) {
             for (ProbeReport probed : turn.probe(first.name(), other.name(), List.of(Protocol.UDP))) {
                 if (probed.verdict().outcome() != Outcome.RELAYED) {
-                    return List.of(
-                            broken(probed, other)); // stop here, because each further probe would take as long to fail
+                    return List.of(broken(
+                            probed, other)); // Stop here, because each further probe would take just as long to fail.
                 }
             }
         }

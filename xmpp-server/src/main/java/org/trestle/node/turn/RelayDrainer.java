@@ -23,7 +23,7 @@ public final class RelayDrainer implements AlternateServers {
     private volatile @Nullable DrainRun round;
     private volatile boolean redirecting;
 
-    /** One drain. Drains are distinguished by identity. */
+    /** One drain of the relay. A drain that has been replaced is recognized by object identity. */
     private record DrainRun(IntSupplier remaining, long until, Instant deadline) {}
 
     /** @param onComplete called once for each drain that completes without being cancelled; it must not block */
@@ -47,7 +47,7 @@ public final class RelayDrainer implements AlternateServers {
         poll(fresh);
     }
 
-    @SuppressWarnings("ReferenceEquality") // a drain that has been replaced must stop polling
+    @SuppressWarnings("ReferenceEquality") // A drain that has been replaced must stop polling.
     private void poll(DrainRun mine) {
         if (round != mine) {
             return;

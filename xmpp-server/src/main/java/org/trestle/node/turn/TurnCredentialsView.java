@@ -19,7 +19,7 @@ import org.trestle.turn.journal.TerminalEscaper;
 /** The output of {@code turn credentials list}. */
 record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifetime, boolean secrets) {
 
-    /** One listed item, and whether its secret is shown. */
+    /** A listed user or key, and whether its secret is shown. */
     private record Item<T>(T what, boolean secret) {
         @Nullable
         String secret(Function<T, String> of) {

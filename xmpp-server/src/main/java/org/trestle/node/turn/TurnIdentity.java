@@ -113,7 +113,7 @@ public final class TurnIdentity {
                 .orElse("");
     }
 
-    /** All names of the certificate. */
+    /** Returns all names in the certificate. */
     List<String> names() {
         return HostNames.of(now().certificate());
     }

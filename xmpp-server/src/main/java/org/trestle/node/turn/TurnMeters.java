@@ -57,7 +57,10 @@ public final class TurnMeters implements AutoCloseable {
         budgets();
     }
 
-    /** The relay enforces these limits itself and has its own counters, so the refusals are copied when the use is read. */
+    /**
+     * Registers the budget metrics of the relay. The relay enforces these limits itself and has its own counters, so
+     * its refusal counts are copied whenever the usage is read.
+     */
     private void budgets() {
         NetLimits limits = RelayHeapLimit.limits(turn.config());
         budget(

@@ -113,7 +113,7 @@ final class TurnRows {
         });
     }
 
-    /** All rows that this version can read. */
+    /** Returns all rows that this version can decode. */
     static <T> List<T> all(List<Row> rows, java.util.function.Function<Row, @Nullable T> read) {
         List<T> values = new ArrayList<>(rows.size());
         for (Row row : rows) {

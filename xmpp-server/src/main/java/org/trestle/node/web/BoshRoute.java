@@ -60,7 +60,10 @@ public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthentica
                                         "this node is overloaded; retry later or use another node"));
     }
 
-    /** A proxy can ask for 404, the legacy form of {@code item-not-found} (XEP-0124 17.1), in order to try the next node. */
+    /**
+     * Returns the HTTP status of a response. A proxy can ask for 404, the legacy form of {@code item-not-found}
+     * (XEP-0124 17.1), in order to try the next node.
+     */
     private static HttpResponseStatus status(HttpRequest request, byte[] body) {
         return "404".equals(request.header("trestle-unknown-session")) && WebStreams.isUnknownSession(body)
                 ? HttpResponseStatus.NOT_FOUND

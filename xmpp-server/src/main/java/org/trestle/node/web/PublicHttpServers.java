@@ -18,8 +18,9 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageRoute;
 
 /**
- * The HTTP servers for the clients of the edges. They have only the routes that a guest needs, so every other path answers 404, even
- * with an administrator's password. They also have their own connection limits, so outside clients cannot crowd out operators.
+ * The HTTP servers for outside clients, which connect through an edge. They have only the routes that a guest needs, so
+ * every other path answers 404, even with an administrator's password. They also have their own connection limits, so
+ * outside clients cannot crowd out operators.
  */
 public final class PublicHttpServers {
     private final HttpServer secure;
@@ -55,7 +56,7 @@ public final class PublicHttpServers {
         plain.close();
     }
 
-    /** Serves the join page and its files, and none of the administrator's. */
+    /** Serves the join page and its files, but none of the administration pages. */
     private record GuestPageRoute(PageRoute pages) implements HttpRoute {
         @Override
         public boolean serves(String path) {

@@ -29,7 +29,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.Setting;
 
-/** {@code xmpp room …}: lists, inspects and destroys single rooms, and sets their limits. */
+/** The {@code xmpp room} commands, which list, inspect and destroy rooms, and set their limits. */
 public final class RoomAdminCommands {
     private static final int DEFAULT_PAGE_ROOMS = 50;
     private static final int MAX_PAGE_ROOMS = 10_000;

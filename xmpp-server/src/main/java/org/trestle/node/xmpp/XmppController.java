@@ -24,7 +24,7 @@ public final class XmppController implements XmppControl {
     private @Nullable Subscription settingsSubscription;
     private @Nullable Subscription serving;
 
-    /** The dependencies. */
+    /** The dependencies of the controller. */
     public record Dependencies(
             XmppConfig config,
             Cluster cluster,
@@ -44,7 +44,7 @@ public final class XmppController implements XmppControl {
         }
         settingsSubscription =
                 dependencies.settings().watch(() -> dependencies.changes().submit(this::reloadKeys));
-        // The READY line is queued behind this, so the ports are open when it appears.
+        // The READY log line is queued behind this task, so the ports are open when that line appears.
         serving = dependencies
                 .cluster()
                 .onServing(serves -> dependencies.changes().submit(this::awaitPorts));

@@ -11,7 +11,10 @@ import org.trestle.xmpp.jid.Jid;
  * that were added to a large queue are tracked. Confined to the event loop of the endpoint.
  */
 final class AnonymousShares {
-    /** {@code position} is the value of {@link EndpointMemory#releasedTotal} at which the stanza has left the queue. */
+    /**
+     * One queued stanza of an anonymous sender. {@code position} is the value of {@link EndpointMemory#releasedTotal}
+     * at which the stanza has left the queue.
+     */
     private record Entry(Jid sender, long cost, long position) {}
 
     private final Deque<Entry> entries = new ArrayDeque<>();

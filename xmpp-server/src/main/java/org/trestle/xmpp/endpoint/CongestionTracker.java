@@ -55,7 +55,7 @@ public final class CongestionTracker {
                 && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
     }
 
-    /** Returns the bytes that were offered since the peer became slow. */
+    /** Returns the bytes of the stanzas that were offered to this endpoint since its peer became slow. */
     long excess() {
         return excess;
     }

@@ -100,8 +100,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /**
-     * Returns the key under which the presence delivered to this endpoint is tracked. This is its ID, unless other
-     * endpoints can take its place.
+     * Returns the audience: the key under which the presence delivered to this endpoint is tracked. This is the
+     * endpoint's ID, unless other endpoints can take its place, as the connections of one component can.
      */
     public String audience() {
         return id;
@@ -228,8 +228,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /**
-     * Delivers a stanza that every node derives from the replicated log. It is omitted if its author is anonymous and would
-     * otherwise use up the queue of an account.
+     * Delivers a room stanza, which every node derives from the replicated log. It is omitted if its author is
+     * anonymous and would otherwise use up the queue of an account.
      *
      * @param author the real address of the occupant who caused the stanza, or null if it must be delivered
      */
@@ -240,7 +240,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         }
     }
 
-    /** Called for each stanza from the log, whether it is then written, deferred or discarded. */
+    /**
+     * Records the log position of a room stanza. It is called whether the stanza is then written, deferred or
+     * discarded.
+     */
     protected void onLogPosition(LogPosition position) {}
 
     /** Writes a stanza to the stream, and returns false if the stream has closed. */

@@ -11,13 +11,16 @@ import org.trestle.xmpp.stream.BufferListener;
  * its stream. Confined to the event loop of the endpoint, except for the methods that the {@link SessionShedder} reads.
  */
 public final class EndpointMemory {
-    /** Charges are rounded down to this step, so that a healthy session rarely touches a counter that is shared between threads. */
+    /**
+     * The memory charged to the node's budgets is rounded down to a multiple of this size, so that a healthy session
+     * rarely touches a counter that is shared between threads.
+     */
     private static final long STEP_BYTES = 2048;
 
     /** A payload of at least this size is charged once, however many recipients retain it. */
     private static final int SHARED_PAYLOAD_BYTES = 512;
 
-    /** After this many ticks with a large backlog or without progress, an endpoint counts as stalled. */
+    /** An endpoint counts as stalled after this many periodic checks with a large backlog or without progress. */
     private static final int STALLED_TICKS = 2;
 
     private final Endpoint endpoint;
@@ -50,7 +53,10 @@ public final class EndpointMemory {
         this.buffers = new StreamBuffers(nodeMemory, loop, this::update);
     }
 
-    /** Returns the watch for the endpoint's next stream. The previous stream stays charged until it has closed. */
+    /**
+     * Returns the listener that accounts for the buffers of the endpoint's next stream. The previous stream stays
+     * charged until it has closed.
+     */
     BufferListener newStream() {
         buffers = new StreamBuffers(nodeMemory, endpoint.loop(), this::update);
         update();
@@ -137,7 +143,7 @@ public final class EndpointMemory {
         return rounded(Math.max(0, bytes - MemoryLimits.SMALL_BACKLOG_BYTES));
     }
 
-    /** Called about once a second. */
+    /** Checks whether the endpoint is stalled, and updates its charges. Called about once a second. */
     void tick() {
         boolean stuck = buffers.directBytes() > 0 || (backlogBytes() > 0 && releasedTotal == releasedAtLastTick);
         boolean behind = stuck || heapWeight > MemoryLimits.SMALL_BACKLOG_BYTES;
@@ -172,7 +178,8 @@ public final class EndpointMemory {
                 || endpoint.priority() == Priority.RESERVED) {
             return false;
         }
-        // The state is sent in full whenever any part of it changes, which multiplies the traffic of a large one.
+        // The session state is replicated in full whenever any part of it changes, so a large state multiplies the
+        // replication traffic.
         return (endpoint.priority() == Priority.ANONYMOUS && stateBytes > MemoryLimits.SMALL_BACKLOG_BYTES)
                 || !nodeMemory.replicationAdmits(replicated ? 0 : backlogBytes() + stateBytes, endpoint.priority());
     }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * event loop of the endpoint.
  */
 final class Outbox {
-    /** A departure from a room of up to this size is always delivered. */
+    /** Unavailable presence from a room of up to this size is always delivered. */
     private static final int SMALL_DEPARTURE_BYTES = 4096;
 
     private final Endpoint endpoint;
@@ -30,7 +30,10 @@ final class Outbox {
         this.context = context;
     }
 
-    /** See {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority, StanzaOrigin)}. */
+    /**
+     * Delivers a stanza as described at {@link Endpoint#deliver(Stanza, StanzaSource, boolean, Priority,
+     * StanzaOrigin)}.
+     */
     Delivery deliver(
             Stanza stanza,
             @Nullable StanzaSource source,

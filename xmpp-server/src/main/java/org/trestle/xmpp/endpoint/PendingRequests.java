@@ -14,7 +14,7 @@ final class PendingRequests {
     private static final int MAX_REQUESTS = 64;
     private static final long MAX_BYTES = 1024 * 1024;
 
-    /** A pending request holds its parsed elements, which take a multiple of its bytes. */
+    /** A pending request holds its parsed elements, which occupy about this multiple of its serialized size. */
     private static final int PARSED_FACTOR = 4;
 
     private final Endpoint endpoint;

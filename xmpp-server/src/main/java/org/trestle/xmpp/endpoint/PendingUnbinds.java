@@ -39,7 +39,7 @@ public final class PendingUnbinds {
         });
     }
 
-    /** Called about once a second. */
+    /** Retries the failed removals. Called about once a second. */
     public void tick() {
         if (!toRetry.isEmpty() && serving.getAsBoolean()) {
             Map<String, Supplier<? extends CompletionStage<Void>>> now = Map.copyOf(toRetry);

@@ -11,24 +11,29 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Decides whether one endpoint may be given another stanza, by the node's budgets, the limit of its account, and the share of an
- * anonymous sender. A peer that keeps up is served from the reserved part of the budgets, whatever its priority. Confined to the
- * event loop of the endpoint.
+ * Decides whether another stanza may be queued for one endpoint. The decision depends on the node's memory budgets, the
+ * limit of the endpoint's account, and how much of the queue an anonymous sender has already filled. A peer that keeps
+ * up is served from the reserved part of the budgets, whatever its priority. Confined to the event loop of the
+ * endpoint.
  */
 public final class QueueAdmission {
-    // The use of a budget, in percent, at which a stanza that cannot be refused ends its recipient. The shedder
-    // normally acts long before that; these ceilings stop a fan-out that happens within a single task of an event loop.
+    // The budget usage, in percent, at which a stanza that cannot be refused closes its recipient's stream.
+    // SessionShedder normally frees memory long before that; these ceilings stop a fan-out that happens within a single
+    // task of an event loop.
     private static final int ANONYMOUS_CEILING = 100;
     private static final int ACCOUNT_CEILING = 110;
     private static final int RESERVED_CEILING = 125;
 
-    /** The ceilings of anonymous sessions and accounts are lower by this much once their peer has stopped reading. */
+    /**
+     * The ceilings of anonymous sessions and accounts are lower by this many percentage points once their peer has
+     * stopped reading.
+     */
     private static final int SLOW_PEER_MARGIN = 10;
 
     /** A stanza of up to this size for a peer that keeps up is admitted up to the highest ceiling, so a burst does not affect it. */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
-    // Fractions of the endpoint's queue limit.
+    // The endpoint's queue limit is divided by these numbers to get the thresholds for anonymous senders.
     private static final int UNTRACKED_DIVISOR = 64;
     private static final int ONE_SENDER_DIVISOR = 4;
     private static final int MODEST_SENDER_DIVISOR = 256;
@@ -39,7 +44,10 @@ public final class QueueAdmission {
     private final SessionMemory nodeMemory;
     private final long queueLimit;
 
-    /** The least that a stanza costs, so that one unit covers both the limit in bytes and the limit in stanzas. */
+    /**
+     * The minimum number of bytes that a stanza counts as, so that one total enforces both the limit in bytes and the
+     * limit in stanzas.
+     */
     private final long minCost;
 
     private @Nullable AnonymousShares shares;
@@ -121,7 +129,7 @@ public final class QueueAdmission {
         return fits && admitsFromAnonymous(stanza, true);
     }
 
-    /** Returns whether the queue is so short that no sender's share of it is tracked. */
+    /** Returns whether the queue is so short that the usage of individual anonymous senders is not tracked. */
     boolean isShort() {
         return queueCost() <= queueLimit / UNTRACKED_DIVISOR && isKeepingUp();
     }
@@ -151,7 +159,7 @@ public final class QueueAdmission {
         if (!nodeMemory.accountAdmits(endpoint.address().bare(), size)) {
             return false;
         }
-        // A stanza for an account is refused rather than accepted without a replica.
+        // A stanza for an account is refused if accepting it would make the session too large to replicate.
         if (endpoint.priority() == Priority.ACCOUNT
                 && memory.isReplicated()
                 && !nodeMemory.replicationAdmits(size, priority)) {
@@ -162,8 +170,9 @@ public final class QueueAdmission {
     }
 
     /**
-     * Anonymous senders together may fill one half of the queue, and a single one a quarter if the peer is stalled. The third quarter is
-     * open to anonymous senders with little in the queue, and the last quarter is closed to all of them.
+     * Returns whether the queue has room for a stanza from an anonymous sender. Anonymous senders together may fill one
+     * half of the queue, and a single one a quarter if the peer is stalled. The third quarter is open to anonymous
+     * senders with little in the queue, and the last quarter is closed to all of them.
      */
     private boolean admitsFromAnonymous(Stanza stanza, boolean fromRoom) {
         long queued = queueCost();
@@ -186,10 +195,14 @@ public final class QueueAdmission {
         return admitted;
     }
 
-    /** Called before each use of the shares and about once a second. */
+    /**
+     * Stops counting the stanzas that have left the queue against their anonymous senders. Called before the usage of a
+     * sender is checked, and about once a second.
+     */
     void expireShares() {
         AnonymousShares tracked = shares;
-        // Nothing expires while the peer is slow: a sender could otherwise keep it slow until it is disconnected.
+        // The senders' usage is not reduced while the peer is slow, because a sender could otherwise keep the peer slow
+        // until it is disconnected.
         if (tracked != null && !congestion.isSlow()) {
             tracked.expire(memory.backlogStanzas() == 0 ? Long.MAX_VALUE : memory.releasedTotal() - 1);
             if (tracked.total() == 0) {

@@ -31,7 +31,7 @@ public final class SessionMemory {
     /** For each account, the bytes by which its queues on this node exceed a small backlog. */
     private final Map<Jid, Long> largeQueuesByAccount = new ConcurrentHashMap<>();
 
-    /** The same for all sessions that this node replicates to its standby. */
+    /** The bytes by which the queues of all replicated sessions of this node exceed a small backlog. */
     private final AtomicLong largeReplicatedQueues = new AtomicLong();
 
     public SessionMemory(SessionLimits limits, Endpoints endpoints, MeterRegistry registry) {
@@ -129,7 +129,10 @@ public final class SessionMemory {
         return largeQueuesByAccount.isEmpty() && largeReplicatedQueues.get() == 0;
     }
 
-    /** Called about once a second, because a session can become stalled without any new charge. */
+    /**
+     * Frees memory if a budget is under pressure. Called about once a second, because a session can become stalled
+     * without using more memory.
+     */
     public void tick() {
         heapShedder.tick();
         outputShedder.tick();

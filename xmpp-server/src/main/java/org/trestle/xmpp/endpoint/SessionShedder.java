@@ -22,18 +22,27 @@ import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * Frees one budget under pressure by ending its least trusted and largest consumers. Within a rank, the owner (an account, or the
- * network address of anonymous sessions) that holds the most memory loses its largest session first. Call bridges and Jitsi services are
- * never shed. Thread-safe.
+ * Frees memory when a budget is nearly exhausted, by ending (shedding) the least trusted and largest sessions. Within a
+ * rank, the owner (an account, or the network address of anonymous sessions) that holds the most memory loses its
+ * largest session first. Call bridges and Jitsi services are never shed. Thread-safe.
  */
 final class SessionShedder {
-    /** Anonymous sessions that together hold less than this share are not the cause of the pressure. */
+    /**
+     * Anonymous sessions that together hold less than this percentage of the budget are not considered the cause of a
+     * memory shortage.
+     */
     private static final int TOLERATED_ANONYMOUS_PERCENT = 10;
 
-    /** A pass is repeated within the same second only after the use has grown by this share. */
+    /**
+     * A shedding pass is repeated within the same second only after the usage has grown by this percentage of the
+     * budget.
+     */
     private static final int RESCAN_PERCENT = 2;
 
-    /** One pass frees at most this share, because each stanza of a shed session is stored or answered with an error. */
+    /**
+     * One shedding pass frees at most this percentage of the budget, because each stanza of an ended session must be
+     * stored or answered with an error.
+     */
     private static final int BATCH_PERCENT = 10;
 
     private static final int IPV6_NETWORK_BYTES = 8;
@@ -42,7 +51,10 @@ final class SessionShedder {
             StreamError.Condition.RESOURCE_CONSTRAINT,
             "the server is short of memory, and too much is queued for this session; connect again");
 
-    /** The order of shedding. A rank is shed when the use exceeds {@code start} percent, until it is {@code target} percent. */
+    /**
+     * The classes of sessions, in the order in which they are ended. The sessions of a rank are ended when the usage
+     * exceeds {@code start} percent, until it has fallen to {@code target} percent.
+     */
     private enum Rank {
         DETACHED_ANONYMOUS(55, 45),
         STALLED_ANONYMOUS(55, 45),
@@ -63,7 +75,7 @@ final class SessionShedder {
 
     private record Candidate(Endpoint endpoint, long bytes) {}
 
-    /** The sessions of one account or address that may be shed at the same rank. */
+    /** The sessions of one account or address that belong to the same rank. */
     private static final class Owner {
         final PriorityQueue<Candidate> largestFirst = new PriorityQueue<>(
                 2, Comparator.comparingLong(Candidate::bytes).reversed());
@@ -110,7 +122,8 @@ final class SessionShedder {
         } else {
             endpoint.stream().drop();
         }
-        endpoint.memory().newStream(); // Whatever the closed stream still holds is not attributed to the endpoint.
+        endpoint.memory()
+                .newStream(); // The buffers that the closed stream still holds stop counting as the endpoint's memory.
     }
 
     /** Schedules a pass if the use has crossed the threshold. The caller may be in the middle of a delivery. */
@@ -131,7 +144,10 @@ final class SessionShedder {
         }
     }
 
-    /** Sheds one batch. Another pass follows, because stanzas that are shared with other sessions free less than their weight. */
+    /**
+     * Ends one batch of sessions. Another pass follows, because stanzas that are shared with other sessions free less
+     * memory than estimated.
+     */
     private void pass() {
         long used = budget.used();
         List<Endpoint> victims = used > firstThreshold ? victims(used) : List.of();
@@ -168,7 +184,8 @@ final class SessionShedder {
                 anonymous += endpoint.priority() == Priority.ANONYMOUS ? bytes : 0;
             }
         }
-        // Only the first rank that has victims is shed, so that the next pass judges the others by the real use.
+        // Only the first rank that has candidates is ended, so that the next pass judges the other ranks by the actual
+        // usage.
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
             long excess = used - SessionMemory.percent(budget, rank.target);
@@ -217,7 +234,10 @@ final class SessionShedder {
         return endpoint.isConnected() ? Rank.STALLED_ANONYMOUS : Rank.DETACHED_ANONYMOUS;
     }
 
-    /** An anonymous user gets a new name with each login, so the IPv4 address or IPv6 network identifies the owner. */
+    /**
+     * Returns the owner of a session. An anonymous user gets a new name with each login, so the IPv4 address or IPv6
+     * network identifies that owner.
+     */
     private static Object owner(Endpoint endpoint) {
         InetAddress address = endpoint.priority() == Priority.ANONYMOUS
                 ? endpoint.stream().peer().getAddress()

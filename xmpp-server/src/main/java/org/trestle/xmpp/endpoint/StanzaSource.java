@@ -3,8 +3,8 @@ package org.trestle.xmpp.endpoint;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Each holder counts once,
- * and reading resumes when the last holder has released it. Thread-safe.
+ * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Each congested recipient
+ * (a holder) can request one pause, and reading resumes when the last holder has withdrawn its request. Thread-safe.
  */
 public interface StanzaSource {
 

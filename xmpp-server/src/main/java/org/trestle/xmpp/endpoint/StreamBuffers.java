@@ -9,7 +9,10 @@ import org.trestle.xmpp.stream.BufferListener;
  * its output for a few seconds. Confined to the event loop of the endpoint.
  */
 final class StreamBuffers implements BufferListener {
-    /** Above this use of a budget, the output of a stream that has ended is discarded. It is below the target of any shedding. */
+    /**
+     * When the usage of a budget exceeds this percentage, the unsent output of an ended stream is discarded. The value
+     * is below the level to which {@code SessionShedder} reduces the usage.
+     */
     private static final int DISCARD_PERCENT = 40;
 
     private final SessionMemory nodeMemory;

@@ -92,7 +92,10 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         }
     }
 
-    /** To a sender that may not see its presence, an account responds as if it did not exist. */
+    /**
+     * Handles a request to an account. To a sender that may not see its presence, an account responds as if it did not
+     * exist.
+     */
     @Override
     public void account(Iq iq, BareJid account, @Nullable StanzaSource requester) {
         Jid from = iq.from();

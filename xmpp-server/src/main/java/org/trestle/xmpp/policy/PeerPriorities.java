@@ -40,7 +40,7 @@ public final class PeerPriorities {
             return isComponent.test(address.domain()) ? Priority.RESERVED : Priority.ANONYMOUS;
         }
         if (!(address.bare() instanceof BareJid account)) {
-            return Priority.RESERVED; // The server itself.
+            return Priority.RESERVED; // An address without a localpart is the server itself.
         }
         String name = account.toString();
         if (accounts.isAnonymous(name) || accounts.status(name).expiry() != null) {

@@ -10,7 +10,10 @@ import org.trestle.cluster.budget.NodeMemory;
  * @param concurrentClaims bindings and resumptions that may wait for the replicated log before new bindings queue
  */
 public record SessionCapacity(int sessions, int anonymousPerAddress, int concurrentClaims) {
-    /** The heap of a resumable session with TLS (8 KiB as measured), and the part of its queue that no other budget counts. */
+    /**
+     * The heap that one resumable session with TLS occupies (8 KiB as measured), plus the part of its queue that no
+     * other budget counts.
+     */
     private static final int HEAP_BYTES_PER_SESSION = 10 << 10;
 
     /** The memory outside the heap that the TLS engine of an idle connection uses. */

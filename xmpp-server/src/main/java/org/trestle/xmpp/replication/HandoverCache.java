@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The encoded state of sessions that have moved away from this node, by the name of the move. The new node may ask for it before or
- * after this node learns of the move, and again if the answer is lost. Thread-safe.
+ * Caches the encoded state of sessions that have moved away from this node, by the ID of the move. The new node may ask
+ * for the state before or after this node learns of the move, and again if the answer is lost. Thread-safe.
  */
 final class HandoverCache {
     private record Entry(CompletableFuture<byte[]> state, Timers.Timer expiry) {}
@@ -59,7 +59,7 @@ final class HandoverCache {
             if (entries.containsKey(move) && fetchedOldestFirst.putIfAbsent(move, bytes) == null) {
                 fetchedBytes += bytes;
             }
-            // The newest one always stays, because it is the one most likely to be asked for again.
+            // The newest entry is never evicted, because it is the one most likely to be requested again.
             while (fetchedBytes > maxFetchedBytes && fetchedOldestFirst.size() > 1) {
                 remove(fetchedOldestFirst.keySet().iterator().next());
             }

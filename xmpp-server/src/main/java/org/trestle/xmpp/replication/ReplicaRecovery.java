@@ -77,7 +77,10 @@ final class ReplicaRecovery {
         byNode.forEach(this::request);
     }
 
-    /** A failed request is repeated in the next round, for as long as the session stays on its node. */
+    /**
+     * Requests a new replica. A failed request is retried in the next round, for as long as the session stays on its
+     * node.
+     */
     private void request(NodeId node, List<Binding> sessions) {
         List<String> ids = sessions.stream().map(Binding::session).toList();
         ids.forEach(missing::remove);
@@ -90,7 +93,9 @@ final class ReplicaRecovery {
                 });
     }
 
-    /** A session that has moved is replicated by its new node. */
+    /**
+     * Returns whether the session is still on the same node. A session that has moved is replicated by its new node.
+     */
     private boolean isUnchanged(Binding session) {
         Binding now = cluster.directory().binding(session.account(), session.resource());
         return now != null

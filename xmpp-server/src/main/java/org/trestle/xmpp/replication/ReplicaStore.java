@@ -111,7 +111,7 @@ final class ReplicaStore implements Endpoints.Replicas {
 
     /** Called on the thread that applies the log. */
     @Override
-    @SuppressWarnings("ReferenceEquality") // Only the same object shares its memory.
+    @SuppressWarnings("ReferenceEquality") // Two payloads share their memory only if they are the same object.
     public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
         SessionReplica replica = replicas.get(session);
         if (replica == null) {

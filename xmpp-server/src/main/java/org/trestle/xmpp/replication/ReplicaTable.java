@@ -45,7 +45,10 @@ final class ReplicaTable {
         }
     }
 
-    /** Large replicas go before small ones, which include the participants of calls. Those of Jitsi services go last. */
+    /**
+     * The order of eviction. Large replicas are evicted before small ones, which include the participants of calls. The
+     * replicas of Jitsi services are evicted last.
+     */
     private static final Comparator<Candidate> EVICTION_ORDER = Comparator.comparing(
                     (Candidate each) -> each.entry().priority == Priority.RESERVED)
             .thenComparing(Candidate::isSmall)

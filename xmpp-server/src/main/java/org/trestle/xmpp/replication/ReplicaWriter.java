@@ -220,7 +220,7 @@ final class ReplicaWriter implements StreamReplication {
                 stream.unacknowledged().acknowledged());
     }
 
-    // Output that waits for the standby.
+    // The following methods withhold output until the standby has acknowledged it.
 
     @Override
     public void sendWhenReplicated(Stanza stanza) {

@@ -46,7 +46,10 @@ public final class SessionHandover {
     private static final byte REFUSED = 0;
     private static final byte ADOPTED = 1;
 
-    /** The peer adopts sessions, but this one has ended or moved in the meantime. */
+    /**
+     * The reply of a peer that accepts sessions, but did not adopt this one because it has ended or moved in the
+     * meantime.
+     */
     private static final byte SKIPPED = 2;
 
     private static final int MAX_IN_FLIGHT = 256;

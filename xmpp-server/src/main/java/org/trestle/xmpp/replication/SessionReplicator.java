@@ -88,8 +88,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
-                // Stanzas sent to this session may not have arrived. Their senders get them back only when the cluster
-                // declares this node lost, so the session must not move before that.
+                // Stanzas sent to this session may not have arrived. The bus returns them to their senders' nodes only
+                // when the cluster declares this node lost, so the session must not move before that.
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
@@ -344,7 +344,7 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         });
     }
 
-    /** The transport replaces a stuck link before the next attempt. */
+    /** Calls the RPC up to {@code attempts} times. The transport replaces a stuck link before the next attempt. */
     private CompletionStage<byte[]> attempt(NodeId node, String move, int attempts) {
         CompletionStage<byte[]> answer = call(node, FETCH_SUBJECT, move);
         return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> attempt(node, move, attempts - 1));

@@ -116,7 +116,7 @@ final class BareJidRouting {
         }
     }
 
-    /** RFC 6121 8.5.2.1.2 and 8.5.2.2.2. */
+    /** Routes presence as in RFC 6121 8.5.2.1.2 and 8.5.2.2.2. */
     void presence(BareJid account, Presence presence, Envelope envelope) {
         boolean isRequest = presence.type() == Presence.Type.PROBE || StanzaBouncer.isSubscription(presence.type());
         if (isRequest && envelope.source() != null && services.presence(presence, account, envelope.source())) {

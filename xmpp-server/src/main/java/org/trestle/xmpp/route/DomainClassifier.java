@@ -14,7 +14,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 record DomainClassifier(
         LocalDomains accounts, Directory directory, Predicate<String> mayConnect, Predicate<String> isServiceDomain) {
 
-    /** {@code domain} is canonical. */
+    /** Returns what serves a domain, which must be in canonical form. */
     DomainKind of(String domain) {
         if (accounts.test(domain)) {
             return DomainKind.ACCOUNTS;

@@ -213,7 +213,8 @@ final class StreamDrainer {
                 if (quota-- <= 0) {
                     continue;
                 }
-                // The client of a session that is already detached is not expected soon.
+                // A session that is already detached gets no grace period, because its client is unlikely to resume
+                // soon.
                 since = session.isDetached() ? now - RESUME_GRACE.toNanos() : now;
                 reachedAtNanos.put(session.id(), since);
             }

@@ -436,7 +436,7 @@ public final class ClientSession extends Endpoint {
     @Override
     protected void onClosed() {
         if (isRestoring()) {
-            runLater(lifecycle::establish); // This releases the tasks that wait for the replica.
+            runLater(lifecycle::establish); // Ending the setup phase runs the tasks that wait for the replica.
         }
         if (lifecycle.ownership() == Ownership.MOVED) {
             sessions.unregister(this);

@@ -27,7 +27,10 @@ public final class SessionAdmission {
 
     private final Object lock = new Object();
 
-    /** Each entry belongs to a connection without a session, so the budget for those bounds this queue. */
+    /**
+     * The new bindings that wait for their turn. Each belongs to a connection without a session, so the limit on such
+     * connections bounds this queue.
+     */
     private final Queue<Runnable> waiting = new ArrayDeque<>();
 
     private int inFlight;
@@ -56,7 +59,10 @@ public final class SessionAdmission {
         return StanzaError.of(StanzaError.Condition.RESOURCE_CONSTRAINT, text);
     }
 
-    /** Returns whether a session may move here from another node. Its limit is halfway to that of the next higher priority. */
+    /**
+     * Returns whether a session may move here from another node. The limit for a resumption is halfway between the
+     * session limit of its priority and that of the next higher priority.
+     */
     public boolean admitsResumption(Priority priority) {
         Priority next = priority == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
         if (sessions.used() < (priority.shareOf(sessions.limit()) + next.shareOf(sessions.limit())) / 2) {
@@ -92,7 +98,7 @@ public final class SessionAdmission {
         return run(claim);
     }
 
-    /** Starts a new binding now if few claims are in progress, or else later on {@code loop}. */
+    /** Starts a new binding now if few bindings and resumptions are in progress, or else later on {@code loop}. */
     public <T> CompletionStage<T> startOrEnqueue(Executor loop, Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
             if (inFlight >= capacity.concurrentClaims()) {

@@ -24,7 +24,10 @@ import org.trestle.xmpp.xml.Namespaces;
 public final class SessionPresence {
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
-    /** An address and its entry in the set, apart from its text, which it holds in three forms. */
+    /**
+     * The heap that one directed presence address and its set entry occupy, without the address's text, which is stored
+     * in three forms.
+     */
     private static final int ADDRESS_BYTES = 200;
 
     private static final int BYTES_PER_ADDRESS_CHAR = 3;

@@ -201,8 +201,8 @@ public final class Sessions implements AutoCloseable {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
             } else if (binding.waiting() && binding.node().equals(cluster.self())) {
-                // The standby would take this session over later, and its queued stanzas would reach the next holder of
-                // the name.
+                // Without this removal, the standby would take the session over later, and its queued stanzas would
+                // reach the next account with this name.
                 unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
             }
         }

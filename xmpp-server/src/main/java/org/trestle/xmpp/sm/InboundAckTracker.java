@@ -174,7 +174,8 @@ public final class InboundAckTracker implements InboundCounter {
         pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
             barrierInProgress = false;
             if (host.isSuperseded()) {
-                return; // Commits may have failed without an error to the client, which must send them again.
+                return; // Commits may have failed without an error to the client, so the client must resend those
+                        // stanzas.
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
             raiseCounts(withoutReplica ? count : replicatedCount, count);

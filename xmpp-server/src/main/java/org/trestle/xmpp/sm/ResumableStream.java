@@ -236,7 +236,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (!unacknowledged.acknowledge(count)) {
             return tooHigh(count);
         }
-        // A client can claim stanzas that are still withheld. They are no longer charged, so they must not stay here.
+        // A client can acknowledge stanzas that are still withheld for the standby. Their memory has just been released
+        // from the budget, so they must be sent now.
         replication.releaseWithheld(unacknowledged.size());
         ackRequested = false;
         replication.countsChanged();

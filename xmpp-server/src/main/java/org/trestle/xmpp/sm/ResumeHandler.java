@@ -67,7 +67,7 @@ public final class ResumeHandler implements SessionResumer {
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (local != null && binding != null) {
-            // The entry that ends this node's epoch has not been applied yet.
+            // The log entry that ends this node's epoch has not been applied yet.
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         sessions.context().meters().resumptionRefused();

@@ -5,7 +5,7 @@ import org.trestle.xmpp.jid.Jid;
 
 /** Estimates the heap that a stanza takes in a queue. The peer controls its attributes as well as its payload. */
 final class Footprint {
-    /** The stanza, its payload object, a short id, and the queue's entry. */
+    /** The fixed overhead: the stanza object, its payload object, a short ID, and the queue's entry. */
     private static final int OVERHEAD_BYTES = 256;
 
     private static final int SHORT_TEXT_CHARS = 40;

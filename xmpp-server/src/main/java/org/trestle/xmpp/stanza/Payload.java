@@ -26,7 +26,7 @@ public final class Payload {
     /** The reference is weak because a tree can take twenty times as much as its bytes, and queues account only for the bytes. */
     private volatile @Nullable WeakReference<List<Element>> elements;
 
-    @SuppressWarnings("UnusedVariable") // It is accessed through HOLDERS.
+    @SuppressWarnings("UnusedVariable") // The field is accessed through the HOLDERS updater.
     private volatile int holders;
 
     private volatile @Nullable SerializedMessage written;

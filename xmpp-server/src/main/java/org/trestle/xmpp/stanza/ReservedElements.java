@@ -58,7 +58,7 @@ public final class ReservedElements {
                         || (isDelay(element) && mayPassForRoom(room, jid(element, "from"))));
     }
 
-    /** Clients attribute a delay stamp without a valid sender to the room. */
+    /** Returns whether clients could attribute this delay stamp to the room, as they do if it has no valid sender. */
     private static boolean mayPassForRoom(Jid room, @Nullable Jid from) {
         return from == null || from.local() == null || from.bare().equals(room.bare());
     }
@@ -67,12 +67,15 @@ public final class ReservedElements {
         return from != null && from.local() == null && from.domain().equals(account.domain());
     }
 
-    /** An empty wrapper carries no message, and only prevents copying. */
+    /**
+     * Returns whether the element is a carbon wrapper with content. An empty wrapper carries no message, and only
+     * prevents copying.
+     */
     private static boolean isCarbon(Element element) {
         return element.namespace().equals("urn:xmpp:carbons:2") && element.firstChild() != null;
     }
 
-    /** XEP-0203, and XEP-0091, which it replaces. */
+    /** Returns whether the element is a delay stamp of XEP-0203 or of its predecessor, XEP-0091. */
     private static boolean isDelay(Element element) {
         return element.is("delay", "urn:xmpp:delay") || element.is("x", "jabber:x:delay");
     }

@@ -18,7 +18,7 @@ public final class StanzaCodec {
     private static final int HAS_LANG = 2;
     private static final int HAS_TO = 4;
     private static final int HAS_FROM = 8;
-    /** No string can be longer, because no stanza can. */
+    /** The maximum length of a string, which cannot exceed the size of a stanza. */
     private static final int MAX_TEXT_BYTES = 1 << 20;
 
     private static final Message.Type[] MESSAGE_TYPES = Message.Type.values();
@@ -91,7 +91,7 @@ public final class StanzaCodec {
     }
 
     public static void text(ByteBuf out, String text) {
-        // Java copies plain text in one piece, where the buffer would look at each character twice.
+        // Java copies plain text in one operation, whereas the buffer would examine each character twice.
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         number(out, bytes.length);
         out.writeBytes(bytes);

@@ -22,7 +22,10 @@ public final class StanzaReader {
     private static final StanzaError NO_CHILD =
             StanzaError.of(StanzaError.Condition.BAD_REQUEST, "an iq of type get or set needs a child element");
 
-    /** No language tag is longer. A longer value in a stream header is ignored, since it would be kept and added to every stanza. */
+    /**
+     * The maximum length of a language tag. A longer value in a stream header is ignored, since it would be kept and
+     * added to every stanza.
+     */
     private static final int MAX_STREAM_LANG_CHARS = 64;
 
     private final boolean ofComponent;

@@ -29,6 +29,6 @@ public interface Protocol {
     /** Called once, when the stream has ended. */
     default void streamEnded() {}
 
-    /** The stream reads nothing until {@code work} has completed. */
+    /** Called when the stream suspends its input until {@code work} has completed. */
     default void awaits(CompletionStage<?> work) {}
 }

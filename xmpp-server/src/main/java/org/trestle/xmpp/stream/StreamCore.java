@@ -159,7 +159,10 @@ public final class StreamCore implements XmppStream {
         return transport.security();
     }
 
-    /** Includes the token only if the client has authenticated with it. */
+    /**
+     * Returns the query parameters of a web client's URL. They include the token only if the client has authenticated
+     * with it.
+     */
     @Override
     public WebQuery query() {
         WebQuery parameters = transport.security().query();

@@ -51,7 +51,10 @@ final class StreamOutput {
         transport.watchBuffers(watch);
     }
 
-    /** A stream that has ended normally waits for its peer to read. Under memory pressure it does not. */
+    /**
+     * Discards the unsent output of an ended stream if memory is short. Otherwise such a stream waits for its peer to
+     * read.
+     */
     void discardUnderMemoryPressure() {
         if (buffers != null && buffers.mustDiscard()) {
             transport.discard();

@@ -62,7 +62,10 @@ final class ChildTagIndex {
         return out.toByteArray();
     }
 
-    /** The limit is doubled, because an element that arrived within the limit may grow somewhat. */
+    /**
+     * Fails if the content exceeds twice the size limit. The limit is doubled, because an element that arrived within
+     * it may grow when prefixes are redeclared.
+     */
     private static void requireRoom(int size, int maxBytes) {
         if (size > 2L * maxBytes) {
             throw XmlViolationException.limit("more than " + 2L * maxBytes

@@ -23,7 +23,10 @@ import org.trestle.node.shell.ConsoleException;
 public final class AlarmCollector {
     private static final String SUBJECT = "alarms";
 
-    /** Longer than the timeout for querying one node, and shorter than the doctor's timeout. */
+    /**
+     * The timeout for collecting all alarms. It is longer than the timeout for querying one node, and shorter than that
+     * of the doctor command.
+     */
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
 
     private final AlarmTracker own;

@@ -70,7 +70,7 @@ public final class AlarmTracker implements AutoCloseable {
         return all;
     }
 
-    /** A source that fails must not hide the alarms of the others. */
+    /** Returns the alarms of one source. A source that fails must not hide the alarms of the others. */
     private static List<Alarm> alarmsOf(Source source) {
         try {
             return source.now();

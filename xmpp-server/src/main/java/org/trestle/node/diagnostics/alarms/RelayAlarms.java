@@ -20,8 +20,8 @@ public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     /**
-     * These causes indicate a misconfiguration. An attacker who guesses knows no user or key, and is refused for
-     * another cause.
+     * These refusal causes indicate a misconfiguration. An attacker who guesses credentials knows no valid user or key,
+     * and is therefore refused with another cause.
      */
     private static final Set<RelayRefusal> MISCONFIGURATION_CAUSES = EnumSet.of(
             RelayRefusal.WRONG_PASSWORD,
@@ -58,8 +58,8 @@ public final class RelayAlarms implements AlarmTracker.Source {
     }
 
     /**
-     * An unknown user from a private network indicates a misconfiguration, whereas one from the internet is probably a
-     * scan.
+     * Returns whether the address is private. An unknown user from a private network indicates a misconfiguration,
+     * whereas one from the internet is probably a scan.
      */
     private static boolean isPrivateAddress(String address) {
         InetAddress client = NetUtil.createInetAddressFromIpAddressString(address);

@@ -58,7 +58,10 @@ enum EndReason {
                 .orElse(null);
     }
 
-    /** A reason that only a later version knows is read as {@link NodeDownReason#SILENT}. */
+    /**
+     * Converts an identifier to the reason why a node went down. A reason that only a later version knows is read as
+     * {@link NodeDownReason#SILENT}.
+     */
     static NodeDownReason ending(String id) {
         return Stream.of(values())
                 .filter(reason -> reason.id().equals(id))

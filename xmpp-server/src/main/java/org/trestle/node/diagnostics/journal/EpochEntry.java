@@ -63,7 +63,9 @@ record EpochEntry(
         if (why != other.why) {
             return why.compareTo(other.why) < 0 ? this : other;
         }
-        return to.isAfter(other.to) ? this : other; // Prefer the node that heard from it last.
+        return to.isAfter(other.to)
+                ? this
+                : other; // Prefer the report of the observer that had the latest contact with the node.
     }
 
     @Override

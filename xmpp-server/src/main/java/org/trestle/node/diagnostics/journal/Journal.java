@@ -36,7 +36,10 @@ public final class Journal implements AutoCloseable {
     /** Events come in bursts, so writes are delayed by this long and batched. */
     private static final Duration WRITE_DELAY = Duration.ofSeconds(1);
 
-    /** The interval of the liveness mark, which is the precision with which a node can date its own power failure. */
+    /**
+     * How often the modification time of the journal is updated. After a power failure, the node knows the time of the
+     * failure with this precision.
+     */
     private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
 
     private final Path file;

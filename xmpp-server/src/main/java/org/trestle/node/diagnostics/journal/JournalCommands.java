@@ -15,7 +15,7 @@ import org.trestle.node.shell.ConsoleException;
 
 /** The commands {@code xmpp cluster journal} and {@code xmpp cluster elections}. */
 public final class JournalCommands implements Capability {
-    /** Longer than the timeout for the response of a single node. */
+    /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final int DEFAULT_LIMIT = 10;

@@ -142,7 +142,8 @@ final class Timeline {
     }
 
     /**
-     * Returns the leader's epoch that ended with its term. {@code any} means that no node observed when the term ended.
+     * Returns the leader's epoch that ended together with its term. {@code any} is true if no node observed when the
+     * term ended.
      */
     private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
         EpochEntry last = null;

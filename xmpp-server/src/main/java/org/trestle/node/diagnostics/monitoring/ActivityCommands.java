@@ -13,7 +13,7 @@ import org.trestle.node.shell.ConsoleException;
 
 /** The commands {@code xmpp load}, {@code xmpp rates} and {@code xmpp log}, which cover all nodes. */
 public final class ActivityCommands implements Capability {
-    /** Longer than the timeout for the response of a single node. */
+    /** The timeout of the commands, which is longer than the timeout for the response of a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final ActivityMonitor monitor;

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 /**
  * The activity of one node during one sampling interval.
  *
- * @param slot the interval, as the time since 1970 in units of {@link ActivityHistory#INTERVAL}
+ * @param slot the number of the interval, counted from 1970 in units of {@link ActivityHistory#INTERVAL}
  * @param stanzas the stanzas received from clients and call bridges
  * @param logins the successful logins of clients and call bridges
  * @param bytes the bytes relayed to peers and to clients

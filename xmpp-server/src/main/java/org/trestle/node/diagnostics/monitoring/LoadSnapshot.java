@@ -30,7 +30,10 @@ record LoadSnapshot(
                 counters.refused());
     }
 
-    /** The first row holds the numbers, and each further row holds one cause of refusals. */
+    /**
+     * Encodes the snapshot for an RPC reply. The first row holds the numbers, and each further row holds the count of
+     * one refusal cause.
+     */
     List<List<String>> rows() {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(at.toString(), text(sessions), text(guests), text(udp), text(tcp), text(tls), text(bytes)));

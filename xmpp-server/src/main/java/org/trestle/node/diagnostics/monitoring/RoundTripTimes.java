@@ -28,7 +28,7 @@ final class RoundTripTimes {
         });
     }
 
-    /** Returns null if the node has never responded. */
+    /** Returns the round-trip time to a node, or null if the node has never responded. */
     @Nullable
     Duration to(String node) {
         Deque<Duration> last = answers.get(node);

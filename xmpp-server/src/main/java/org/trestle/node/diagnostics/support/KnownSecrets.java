@@ -41,7 +41,7 @@ public record KnownSecrets(
             });
         }
         if (webhook != null) {
-            secrets.add(webhook.url().toString()); // The URL itself grants access.
+            secrets.add(webhook.url().toString()); // The webhook's URL is a secret, because it grants access by itself.
         }
         return secrets;
     }

@@ -22,7 +22,7 @@ import org.trestle.node.shell.ConsoleException;
 /** The command {@code pki usage}, which shows each certificate that any node presents, and where it is used. */
 public final class CertificateUsageCommands implements Capability {
     private static final String RPC = "pki.usage";
-    /** This is longer than the timeout of the RPC to each node. */
+    /** The timeout of the command, which is longer than the timeout of the RPC to each node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private record NodeUse(String node, CertificateUse use) {

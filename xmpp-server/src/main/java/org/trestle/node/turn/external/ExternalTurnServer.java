@@ -59,7 +59,7 @@ public record ExternalTurnServer(String id, Map<Field, String> values) {
             return this == PASSWORD || this == SHARED_SECRET;
         }
 
-        /** The field of this name, or null. */
+        /** Returns the field with this API name, or null. */
         public static @Nullable Field of(String apiName) {
             for (Field field : values()) {
                 if (field.apiName.equals(apiName)) {

@@ -77,7 +77,7 @@ public final class ExternalTurnServerStore {
         return List.copyOf(relays);
     }
 
-    /** The one with this id, or null. */
+    /** Returns the server with this ID, or null. */
     public @Nullable ExternalTurnServer find(String id) {
         Row row = tables.get(TABLE, id);
         return row == null ? null : decode(row);

@@ -49,7 +49,8 @@ final class WebSessionStore {
     private final BooleanSupplier serving;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, Session> localSessions = new LinkedHashMap<>(); // in expiry order
+    private final Map<String, Session> localSessions =
+            new LinkedHashMap<>(); // The sessions are kept in the order in which they expire.
 
     /**
      * A login session.

@@ -17,7 +17,7 @@ public final class DuplicateFilter {
     /** How many sequence numbers below the highest one are tracked individually. */
     private static final int WINDOW = Long.SIZE;
 
-    /** The heap of one sender: its name, its window and the map's entry. */
+    /** The heap, in bytes, that the filter uses for one sender: its name, its window and its map entry. */
     private static final int SENDER_BYTES = 144;
 
     private static final class Window {

@@ -95,7 +95,10 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
         }
     }
 
-    /** An internal error ends the session, because the outcome of the step is unknown. */
+    /**
+     * Handles the result of a step. An internal error ends the command session, because the outcome of the step is
+     * unknown.
+     */
     private void follow(CommandSession session, CompletionStage<AdHocStep> step) {
         step.whenComplete((next, failed) -> {
             if (failed != null) {

@@ -23,7 +23,7 @@ import org.trestle.xmpp.xml.Element;
  * if no account blocks anyone, and otherwise two lookups for accounts without a list.
  */
 final class BlockListCache implements RouteHooks.Filter {
-    /** The keys are bare JIDs. */
+    /** The replicated table of block lists, keyed by bare JID. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "blocking";
 
     private static final RouteHooks.Refusal SILENT = new RouteHooks.Refusal(null);
@@ -98,8 +98,9 @@ final class BlockListCache implements RouteHooks.Filter {
     }
 
     /**
-     * A stanza that the account sends itself is refused with an error. Presence that the server generates for it is
-     * dropped silently, except for the unavailable presence that follows a new block.
+     * Filters a stanza to a blocked JID. A stanza that the account sends itself is refused with an error. Presence that
+     * the server generates for the account is dropped silently, except for the unavailable presence that follows a new
+     * block.
      */
     private static RouteHooks.@Nullable Refusal outbound(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (stanza instanceof Presence presence) {

@@ -46,7 +46,10 @@ final class CarbonRules {
                 || content.child("received", CarbonsFeature.NAMESPACE) != null;
     }
 
-    /** A room sends a private message to each joined resource itself, so a copy would be a duplicate. */
+    /**
+     * Returns whether the message comes from a room. A room sends a private message to each joined resource itself, so
+     * a carbon copy would be a duplicate.
+     */
     private static boolean isFromRoom(Message message, Direction direction) {
         return direction == Direction.RECEIVED
                 && message.from() instanceof FullJid

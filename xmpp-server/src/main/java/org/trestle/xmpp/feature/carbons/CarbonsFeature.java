@@ -47,7 +47,7 @@ public final class CarbonsFeature implements Feature {
                         CarbonRules.isEligible(message, direction) ? CarbonCopy.of(message, direction) : null);
     }
 
-    /** Requesting the state that is already set is not an error. */
+    /** Enables or disables carbons. Requesting the state that is already set is not an error. */
     private static void setEnabled(FeatureServices site, IqRequest request, boolean on) {
         ClientSession session = session(site, request.iq().from());
         if (session == null) {

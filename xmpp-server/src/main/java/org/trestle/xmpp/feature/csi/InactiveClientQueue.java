@@ -59,8 +59,8 @@ final class InactiveClientQueue implements CsiQueue {
     }
 
     /**
-     * Only availability updates from others can wait. Errors and subscriptions need a reaction, and the client waits
-     * for its own presence.
+     * Returns whether a stanza may be deferred. Only availability updates from others can wait. Errors and
+     * subscriptions need a reaction, and the client waits for its own presence.
      */
     private boolean isDeferrable(Presence presence) {
         boolean news = presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
@@ -87,7 +87,7 @@ final class InactiveClientQueue implements CsiQueue {
         return true;
     }
 
-    /** Also recognizes a carbon copy of a chat state (XEP-0280). */
+    /** Returns whether the stanza is a chat state or a carbon copy of one (XEP-0280). */
     private static boolean isChatState(Message message) {
         if (message.type() == Message.Type.ERROR || !CHAT_STATE.isIn(message.content())) {
             return false;

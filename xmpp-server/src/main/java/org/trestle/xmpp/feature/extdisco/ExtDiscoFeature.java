@@ -22,7 +22,10 @@ import org.trestle.xmpp.xml.Element;
 public final class ExtDiscoFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:extdisco:2";
 
-    /** The services for the requesters on one side of the edges. */
+    /**
+     * The services and their push subscribers for one group of clients: either those that connect through an edge, or
+     * those that connect directly.
+     */
     private record Side(ExternalServices services, ServicesPush push) {
         static Side of(FeatureContext context, ExternalServices services) {
             ServicesPush push = new ServicesPush(context, services);
@@ -45,7 +48,7 @@ public final class ExtDiscoFeature implements Feature {
             if (allowed(context, request)) {
                 boolean isOutside = isOutside(context, request);
                 Side side = isOutside ? outside : inside;
-                // A resumed session may have changed sides.
+                // A resumed session may have switched between an edge and a direct connection.
                 (isOutside ? inside : outside).push().forget(request.iq());
                 list(side.services(), side.push(), request);
             }

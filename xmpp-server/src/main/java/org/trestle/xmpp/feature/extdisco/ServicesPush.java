@@ -35,10 +35,16 @@ final class ServicesPush {
 
     private static final Duration BATCH_DELAY = Duration.ofMillis(20);
 
-    /** How many requesters are remembered beyond the number of connections until the next cleanup. */
+    /**
+     * Disconnected subscribers are removed when the number of subscribers exceeds the number of connections by this
+     * much.
+     */
     private static final int SPARE = 1000;
 
-    /** No service has a longer type, so a request for one is not remembered. */
+    /**
+     * The maximum length of a service type. No service has a longer one, so a request for a longer type creates no
+     * subscription.
+     */
     private static final int MAX_TYPE_CHARS = 64;
 
     private final FeatureContext context;
@@ -88,7 +94,7 @@ final class ServicesPush {
         }
     }
 
-    /** Thread-safe. */
+    /** Schedules a push, because the services have changed. Thread-safe. */
     void changed() {
         if (pending.compareAndSet(false, true)) {
             context.services().timers().after(COALESCE_DELAY, this::pushChanges);
@@ -159,7 +165,9 @@ final class ServicesPush {
         return connected;
     }
 
-    /** A component may ask from any address of its domain. */
+    /**
+     * Returns whether a subscriber is still connected. A component may have subscribed from any address of its domain.
+     */
     private static boolean isConnected(Jid jid, Set<Jid> connected) {
         return connected.contains(jid) || connected.contains(DomainJid.of(jid.domain()));
     }

@@ -13,8 +13,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Keeps outsiders away from all addresses of an installation that requires tokens: its rooms, its services, its focus
- * and its service accounts. The room rules apply the same check to joins.
+ * Blocks unauthorized senders from all addresses of a Jitsi Meet installation that requires tokens: its rooms, its
+ * services, its focus and its service accounts. The room rules apply the same check to joins.
  */
 record InstallationGuard(JitsiInstallations setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
         implements RouteHooks.Filter {
@@ -42,7 +42,7 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
     private @Nullable JitsiInstallation installationOf(Jid to) {
         String domain = to.domain();
         for (JitsiInstallation setup : setups.all()) {
-            // Most stanzas end here: every address of an installation is below its domain.
+            // This cheap check rules out most stanzas, because every address of an installation is below its domain.
             if (domain.length() > setup.domain().length() && domain.endsWith(setup.domain()) && owns(setup, to)) {
                 return setup;
             }
@@ -59,7 +59,10 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
                 || services.stream().anyMatch(service -> domain.equals(setup.service(service.label())));
     }
 
-    /** A call that was in progress when the operator enabled tokens continues, but its participants reach no other room. */
+    /**
+     * Returns whether the sender takes part in the call. A call that was in progress when the operator enabled tokens
+     * continues, but its participants cannot reach any other room.
+     */
     private boolean isInCall(JitsiInstallation setup, ClientSession session, Jid to) {
         if (to.bare() instanceof BareJid room && !setup.isServiceAccount(to)) {
             return rooms.occupant(room, session.id()) != null;

@@ -43,7 +43,7 @@ public final class JitsiFeature implements Feature {
         return new FeatureInfo("Jitsi Meet", "Rooms and services for its clients, focus and bridges", "2026-08");
     }
 
-    /** There is no specification to list; the behavior follows what Jitsi's programs send. */
+    /** Lists no specification, because there is none; the behavior follows what Jitsi's programs send. */
     @Override
     public List<FeatureInfo> implemented() {
         return List.of();

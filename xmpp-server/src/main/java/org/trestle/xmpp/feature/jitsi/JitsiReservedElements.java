@@ -39,7 +39,10 @@ final class JitsiReservedElements {
 
     private JitsiReservedElements() {}
 
-    /** Some clients resolve entities a second time before they parse the JSON, so both readings are checked. */
+    /**
+     * Returns whether the element imitates a message from the server. Some clients resolve entities a second time
+     * before they parse the JSON, so both readings are checked.
+     */
     private static boolean posesAsServer(Element message) {
         String text = message.text();
         String resolved = text.replace("&quot;", "\"")

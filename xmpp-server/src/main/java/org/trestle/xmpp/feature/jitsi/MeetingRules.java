@@ -74,7 +74,10 @@ final class MeetingRules implements RoomRules {
         serviceRules.forEach(each -> each.onCreated(change, room, now));
     }
 
-    /** Clients recognize the focus by its nickname, and trust its requests as if they came from the server. */
+    /**
+     * Reserves the nickname of the focus. Clients recognize the focus by its nickname, and trust its requests as if
+     * they came from the server.
+     */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
         if (nick.equals(Jitsi.FOCUS_NICK) && !setup.isFocus(user)) {

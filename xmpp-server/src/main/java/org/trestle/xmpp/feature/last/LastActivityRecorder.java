@@ -36,8 +36,8 @@ final class LastActivityRecorder implements Directory.Listener {
     static final int MAX_PENDING_ACCOUNTS = 20_000;
 
     /**
-     * {@code lost} means that the session's node was lost. All other nodes observe that, and only the leader commits
-     * it.
+     * A pending update of an account's last activity. {@code lost} means that the session's node was lost; all other
+     * nodes observe that, and only the leader commits the update.
      */
     private record Update(LastSeen seen, boolean lost) {}
 

@@ -130,7 +130,10 @@ public final class MucFeature implements Feature {
         context.untilClosed(services.follow(occupantCleaner::serviceDisabled));
     }
 
-    /** The newest sequence number of the session over all its rooms. Numbers wrap around, so they are compared by difference. */
+    /**
+     * Returns the newest sequence number of the session in any of its rooms. Sequence numbers wrap around, so they are
+     * compared by subtraction.
+     */
     private static int lastNumber(RoomStore store, String session) {
         return store.roomsOf(session).stream()
                 .mapToInt(room -> room.lastNumber(session))

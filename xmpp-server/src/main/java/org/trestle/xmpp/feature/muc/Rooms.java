@@ -49,9 +49,9 @@ public final class Rooms {
     /** The outcome of a change that a service makes. */
     public enum Result {
         APPLIED,
-        /** Another change came first; decide again. */
+        /** A concurrent change was committed first, so the caller must compute its change again. */
         CONFLICT,
-        /** The room or its pool has no memory left. */
+        /** The change was refused, because the room or its memory pool has reached its limit. */
         REFUSED
     }
 

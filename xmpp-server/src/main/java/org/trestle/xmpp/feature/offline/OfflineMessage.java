@@ -25,7 +25,10 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int CHAT = 1;
     private static final int DATED = 2;
-    /** Earlier releases ignore this flag. */
+    /**
+     * The flag of a message that counts against the smaller quota for anonymous senders and guests. Earlier releases
+     * ignore it.
+     */
     private static final int RESTRICTED = 4;
 
     OfflineMessage(Message message, Instant since, boolean dated) {

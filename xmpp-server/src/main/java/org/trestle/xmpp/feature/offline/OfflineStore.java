@@ -46,7 +46,11 @@ final class OfflineStore {
     /** Each account has one quota for messages from anonymous users and guests, and one for all others. */
     private record Quota(String account, boolean restricted) {}
 
-    /** @param temporary whether the sender or the recipient is an anonymous user or a guest */
+    /**
+     * The size of a stored message.
+     *
+     * @param temporary whether the sender or the recipient is an anonymous user or a guest
+     */
     private record Size(int bytes, boolean temporary) {}
 
     private static final InFlight NOTHING = new InFlight(0, 0);

@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Presence;
  * leader failed. Each step is conditional, so repeating it has no effect.
  */
 final class DeletedRosterHandler {
-    /** How long the followers wait for the leader to do it. */
+    /** How long the followers wait for the leader to cancel the subscriptions. */
     static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
 
     private final Cluster cluster;

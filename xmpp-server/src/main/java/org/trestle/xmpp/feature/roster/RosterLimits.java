@@ -13,6 +13,6 @@ package org.trestle.xmpp.feature.roster;
  */
 record RosterLimits(int items, int requests, int groups, int name, int request, int bytes) {
 
-    /** Two rosters must fit into one log command, which is limited to 512 KiB. */
+    /** The default limits. Two rosters must fit into one log command, which is limited to 512 KiB. */
     static final RosterLimits DEFAULT = new RosterLimits(1_000, 200, 20, 256, 4_096, 240 * 1024);
 }

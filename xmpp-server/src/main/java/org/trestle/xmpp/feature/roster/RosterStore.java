@@ -23,7 +23,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * and retried, so no update is lost. Thread-safe.
  */
 final class RosterStore {
-    /** Its rows are deleted with their accounts. */
+    /** The replicated table of rosters. Its rows are deleted with their accounts. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "rosters";
 
     private static final int CACHE_HEAP_PERCENT = 1;
@@ -99,7 +99,10 @@ final class RosterStore {
         return change(acting, other, plan, tables::commit);
     }
 
-    /** The same for a stanza of a client. Neither the change nor a retry takes effect after the session has failed over. */
+    /**
+     * Changes one or two rosters on behalf of a client. Neither the change nor a retry takes effect after the client's
+     * session has failed over.
+     */
     CompletionStage<RosterUpdate> change(ClientSession sender, @Nullable BareJid other, Plan plan) {
         return change(sender.address().bareJid(), other, plan, change -> sender.commit(tables, change));
     }

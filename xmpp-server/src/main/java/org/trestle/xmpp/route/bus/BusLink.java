@@ -21,7 +21,7 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 public final class BusLink {
 
-    /** The holder that pauses a source whose stanzas go over a congested link. */
+    /** Identifies a congested link to another node as the reason why a sender is paused. */
     private record Congestion(NodeId node) {}
 
     /** An anonymous sender's IQ of up to this size is admitted like an account's, which keeps the signaling of calls going. */

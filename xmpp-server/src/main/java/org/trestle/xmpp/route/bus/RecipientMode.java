@@ -6,7 +6,7 @@ public enum RecipientMode {
     ADDRESS,
     /** One specific endpoint, as the only recipient. If it has gone, the stanza is routed again by its address. */
     ONLY,
-    /** One of several endpoints that each get a copy. If it has gone, the copy is dropped. */
+    /** One of several endpoints that each get a copy. If that endpoint has closed, the copy is dropped. */
     EACH;
 
     private static final RecipientMode[] ALL = values();

@@ -72,7 +72,9 @@ public final class FailoverBuffer implements Directory.Listener {
      */
     boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
         if (bus.hasPendingReturns()) {
-            bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
+            bus
+                    .returnFramesNow(); // Stanzas that the bus returns as undelivered are older than this one, so they
+                                        // must be handled first.
         }
         boolean mustWait = to.waiting() || (missing && isIncoming.test(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
@@ -93,7 +95,9 @@ public final class FailoverBuffer implements Directory.Listener {
             return false;
         }
         if (buffered == null || !buffered.bySession.containsKey(to.session())) {
-            bus.returnFramesNow(); // The stanzas that the bus returns are older and must come first.
+            bus
+                    .returnFramesNow(); // Stanzas that the bus returns as undelivered are older than the buffered ones,
+                                        // so they must be handled first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
         SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());

@@ -12,14 +12,15 @@ import org.trestle.xmpp.route.bus.PresenceOrigin;
 
 /**
  * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
- * The number of entries per audience is bounded. Thread-safe.
+ * The number of entries per audience (a receiving session or component) is bounded. Thread-safe.
  */
 final class PresenceLedger {
 
     /**
      * A recipient of presence.
      *
-     * @param audience see {@link org.trestle.xmpp.endpoint.Endpoint#audience}
+     * @param audience the key of the receiving session or component; see
+     *     {@link org.trestle.xmpp.endpoint.Endpoint#audience}
      * @param to the address to which the presence was sent
      */
     record Watcher(String audience, Jid to) {}
@@ -50,7 +51,10 @@ final class PresenceLedger {
         this.maxPerAudience = maxPerAudience;
     }
 
-    /** Returns whether the entry exists or has room. Anonymous senders with several entries may fill half of an audience. */
+    /**
+     * Returns whether the entry exists or there is room for it. Anonymous senders with several entries may use half of
+     * a recipient's limit.
+     */
     boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
         Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
@@ -120,7 +124,7 @@ final class PresenceLedger {
         });
     }
 
-    /** Removes all entries of an audience. */
+    /** Removes all entries of a receiving session or component. */
     void removeAudience(String audience) {
         Set<ReceivedPresence> entries = receivedByAudience.remove(audience);
         if (entries != null) {
@@ -132,7 +136,7 @@ final class PresenceLedger {
         }
     }
 
-    /** Returns whether presence delivered to the audience may have gone unrecorded for lack of room. */
+    /** Returns whether presence delivered to this recipient may have gone unrecorded for lack of room. */
     boolean isFull(String audience) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
@@ -143,7 +147,7 @@ final class PresenceLedger {
         return receivers != null && receivers.contains(receiver);
     }
 
-    /** Returns whether the audience has the presence of any session of this address. */
+    /** Returns whether the recipient has received the presence of any session of this address. */
     boolean hasPresenceOf(String audience, Jid from) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         return entries != null
@@ -155,7 +159,7 @@ final class PresenceLedger {
         return watchersBySender.keySet();
     }
 
-    /** Passes each entry of an audience to the callback. */
+    /** Passes each entry of a receiving session or component to the callback. */
     void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         if (entries != null) {

@@ -137,7 +137,8 @@ public final class PresenceTracker implements Directory.Listener {
             return false;
         }
         if (!exists(from)) {
-            // Either the sender has already ended, or this node is behind in the log. A barrier decides which.
+            // The sender is not in the directory. Either it has already ended, or this node is behind in the log; a
+            // check after catching up with the log decides which.
             unverified.add(from);
             verifySenders();
         }
@@ -290,8 +291,8 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * On a node that is behind in the log, the presence of a newer session of the JID can arrive before the end of the
-     * older one.
+     * Returns whether the recipient has the presence of a newer session of the same JID. On a node that is behind in
+     * the log, that presence can arrive before the end of the older session.
      */
     private boolean hasPresenceOfSuccessor(Jid from, PresenceLedger.Watcher watcher) {
         Binding now =

@@ -14,7 +14,7 @@ import org.trestle.xmpp.route.bus.Frame;
 /** Pauses and resumes local senders on behalf of slow recipients on other nodes. */
 public final class RemoteBackpressure {
 
-    /** A recipient on another node. */
+    /** A slow recipient on another node, on whose behalf a local sender is paused. */
     private record Holder(NodeId node, String name) {}
 
     private final Supplier<NodeId> self;
@@ -28,8 +28,8 @@ public final class RemoteBackpressure {
     }
 
     /**
-     * All local connections of a component are paused together, because the recipient does not know which of them sent
-     * the stanza.
+     * Pauses or resumes a local sender. All local connections of a component are paused together, because the recipient
+     * does not know which of them sent the stanza.
      */
     public void flow(NodeId node, Frame.FlowControl flow) {
         Holder holder = new Holder(node, flow.holder());

@@ -84,7 +84,7 @@ public final class ReturnedStanzaHandler {
         if (survivor != null) {
             resendToSurvivor(survivor, routed, returnedFrame);
         } else if (returnedFrame.acknowledged()) {
-            return; // The stanza had arrived, and its recipient did not survive the node.
+            return; // The stanza had been delivered, and its recipient's session ended with the lost node.
         } else if (!domains.test(to.domain())) {
             handleUnknownComponentOutcome(stanza);
         } else if (stanza instanceof Message message) {
@@ -99,8 +99,8 @@ public final class ReturnedStanzaHandler {
     /** Returns the session to which the stanza was sent if it has survived its node, or else null. */
     private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         String endpoint = routed.endpoint();
-        // Its node may have lost the quorum together with this one, and the log entry that records this may still be
-        // pending.
+        // The recipient's node may have lost the quorum together with this node, and the log entry that records this
+        // may still be pending.
         boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null
@@ -115,7 +115,8 @@ public final class ReturnedStanzaHandler {
         Stanza stanza = routed.stanza();
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
         if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
-            return; // A duplicate could not be detected, and the stanza has most probably arrived.
+            return; // The recipient could not detect a duplicate, and the stanza has most probably arrived, so it is
+                    // not resent.
         }
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {

@@ -30,7 +30,7 @@ final class ClientNegotiation {
     private StanzaReader reader = StanzaReader.ofClient(null);
     private @Nullable String domain;
     private @Nullable BareJid account;
-    /** The number of account deletions at the start of the authentication. */
+    /** The number of account deletions that this node had seen when the authentication started. */
     private long deletionsSeen;
 
     ClientNegotiation(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
@@ -63,7 +63,10 @@ final class ClientNegotiation {
         return account;
     }
 
-    /** Only a client on this host may omit TLS. A load balancer on loopback can relay clients from anywhere. */
+    /**
+     * Returns whether the client must use TLS. Only a client on this host may omit it; a load balancer on loopback can
+     * relay clients from anywhere.
+     */
     boolean tlsRequired() {
         ConnectionPeer peer = stream.connectionPeer();
         return settings.tlsRequired() || !(peer.isLocal() || peer.client().isUnresolved());

@@ -16,12 +16,12 @@ public record ClientSettings(
         boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate, ProxyProtocol proxies) {
     public static final ClientSettings DEFAULT = new ClientSettings(true, 3, StreamLimits.DEFAULT);
 
-    /** Accepts no PROXY protocol header. */
+    /** Creates settings that accept no PROXY protocol header. */
     public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits, HandshakeGate gate) {
         this(tlsRequired, saslAttempts, limits, gate, ProxyProtocol.none());
     }
 
-    /** Admits every handshake at once. */
+    /** Creates settings that admit every handshake immediately. */
     public ClientSettings(boolean tlsRequired, int saslAttempts, StreamLimits limits) {
         this(tlsRequired, saslAttempts, limits, HandshakeGate.unlimited());
     }

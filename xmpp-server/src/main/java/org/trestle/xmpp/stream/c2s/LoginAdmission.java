@@ -63,14 +63,14 @@ final class LoginAdmission {
         ticket.progress();
     }
 
-    /** The login waits for work of this node. */
+    /** Keeps the handshake's slot occupied while the login waits for work on this node. */
     void awaits(CompletionStage<?> work) {
         if (admitted && handshake != null) {
             handshake.awaits(work);
         }
     }
 
-    /** The stream has a session, or is over. */
+    /** Releases the handshake's slot, because the stream has a session or has ended. */
     void finish() {
         if (handshake != null) {
             handshake.finish();
@@ -78,7 +78,10 @@ final class LoginAdmission {
         }
     }
 
-    /** The stream has a session, so it counts against the budget for sessions instead of the one for pending connections. */
+    /**
+     * Records that the stream has a session, so that it counts against the limit on sessions instead of the limit on
+     * pending connections.
+     */
     void established() {
         if (handshake != null) {
             handshake.succeed();

@@ -91,7 +91,10 @@ final class StreamManagementFeature implements StreamFeature {
         }
     }
 
-    /** Returns the {@code <a/>} element that acknowledges this many stanzas of the client. */
+    /**
+     * Answers an acknowledgement request with an {@code <a/>} element, once the handled stanzas would survive a failure
+     * of this node.
+     */
     private void handleRequest(StreamManagement management) {
         if (management.isEnabled()) {
             management.whenDurable(count -> stream.sendXml(StreamXml.acknowledgement(count)));

@@ -19,7 +19,7 @@ public record ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits, 
         plainFrom = List.copyOf(plainFrom);
     }
 
-    /** Accepts no PROXY protocol header. */
+    /** Creates settings that accept no PROXY protocol header. */
     public ComponentSettings(List<IpNetwork> plainFrom, StreamLimits limits) {
         this(plainFrom, limits, ProxyProtocol.none());
     }

@@ -27,7 +27,10 @@ public final class OutputBatcher {
      */
     private static final int MIN_BUFFER_BYTES = 1024;
 
-    /** Output of this size is flushed within the turn, so that a fan-out does not buffer it for all peers at the same time. */
+    /**
+     * Output of this size is flushed without waiting for the end of the event loop iteration, so that a fan-out does
+     * not buffer it for all peers at the same time.
+     */
     private static final int LARGE_BYTES = 64 * 1024;
 
     private final Supplier<ChannelHandlerContext> connection;
@@ -109,7 +112,7 @@ public final class OutputBatcher {
             buffer.capacity(buffer.writerIndex()); // The channel counts the readable bytes, not the capacity.
         }
         context().write(buffer, promise());
-        // A write watch must not be notified of a stanza before its sender has recorded it.
+        // The write listener must not be notified of a stanza before its sender has recorded it.
         if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
@@ -193,7 +196,10 @@ public final class OutputBatcher {
         }
     }
 
-    /** Returns the void promise if there is no watch, which saves an allocation per write. */
+    /**
+     * Returns the promise for a write. Without a write listener this is the void promise, which saves an allocation per
+     * write.
+     */
     private ChannelPromise promise() {
         return watch == null ? context().voidPromise() : watched(context().newPromise());
     }

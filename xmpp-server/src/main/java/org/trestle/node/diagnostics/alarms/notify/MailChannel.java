@@ -74,7 +74,8 @@ record MailChannel(Mail config) implements NotificationChannel {
         Properties properties = new Properties();
         properties.setProperty("mail.smtp.localhost", EhloName.of(config));
         properties.setProperty("mail.smtp.sendpartial", "true");
-        properties.setProperty("mail.from", config.from()); // The Message-ID would contain the host's short name.
+        properties.setProperty(
+                "mail.from", config.from()); // The library's default Message-ID would contain the host's short name.
         properties.setProperty("mail.smtp.auth", Boolean.toString(config.user() != null));
         properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(config.security() == Security.TLS));
         properties.setProperty("mail.smtp.starttls.enable", Boolean.toString(config.security() == Security.STARTTLS));

@@ -34,7 +34,7 @@ record WebhookUrl(URI target, String host, @Nullable String credentials) {
                 user == null ? null : decode(user.contains(":") ? user : user + ":"));
     }
 
-    /** A plus sign stands for a space only in forms. */
+    /** Decodes percent-encoding. A plus sign is kept, because it stands for a space only in forms. */
     private static String decode(String text) {
         return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     }

@@ -46,7 +46,10 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
         return taken ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
     }
 
-    /** This check also protects a user who is moving to a breakout room and is briefly in no room. */
+    /**
+     * Returns whether the nickname belongs to another user. This also protects a user who is moving to a breakout room
+     * and is briefly in no room.
+     */
     private static boolean belongsToAnotherUser(String nick, @Nullable String local) {
         return local != null
                 && AnonymousNames.matchesFormat(local)

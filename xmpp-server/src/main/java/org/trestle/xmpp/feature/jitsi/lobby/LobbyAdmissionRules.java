@@ -46,7 +46,10 @@ record LobbyAdmissionRules(LobbyService lobby, RoomMetadataService metadata, Bre
         return waiting != null && hasLobby(room) ? Map.of("muc#roominfo_lobbyroom", waiting.toString()) : Map.of();
     }
 
-    /** This also applies to breakout rooms, because moderators can admit users from there. */
+    /**
+     * Returns whether the meeting has a lobby. This also applies to its breakout rooms, because moderators can admit
+     * users from there.
+     */
     @Override
     public boolean hasLobby(BareJid room) {
         BareJid meeting = breakout.main(room);

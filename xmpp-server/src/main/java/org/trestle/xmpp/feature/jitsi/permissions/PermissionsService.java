@@ -110,7 +110,10 @@ public final class PermissionsService implements JitsiService, RoomRules {
         return check(occupant, "jitsi_meet_transcribe".equals(dial.attribute("to")) ? SUBTITLES : CALLS);
     }
 
-    /** A stop request need not state the recording mode, so either permission suffices. */
+    /**
+     * Checks the permission for a recording request. A stop request need not state the recording mode, so either
+     * permission suffices.
+     */
     private static @Nullable StanzaError recording(Occupant occupant, Element request) {
         if ("stop".equals(request.attribute("action")) && check(occupant, RECORDING) == null) {
             return null;

@@ -29,7 +29,7 @@ final class KeyDownloader {
 
     private KeyDownloader() {}
 
-    /** The stage never fails. */
+    /** Downloads and parses the key file. The stage never fails; a failure is returned as a result. */
     static CompletionStage<KeyLookup> download(URI address) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         CompletableFuture<KeyLookup> result = new CompletableFuture<>();

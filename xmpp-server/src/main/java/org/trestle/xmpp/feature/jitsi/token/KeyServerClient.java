@@ -25,7 +25,7 @@ final class KeyServerClient {
         this.cache = cache;
     }
 
-    /** The stage never fails. */
+    /** Finds the key with this ID. The stage never fails; a failure is returned as a result. */
     CompletionStage<KeyLookup> find(String server, @Nullable String id) {
         URI keySet = URI.create(server);
         if (id == null || hasKey(cache.cached(keySet), id)) {
@@ -41,7 +41,7 @@ final class KeyServerClient {
                 && found.keys().keys().stream().anyMatch(key -> id.equals(key.id()));
     }
 
-    /** Reports the failure of the first lookup if both fail. */
+    /** Tries a second lookup if the first finds no key. If both fail, the failure of the first is reported. */
     private static CompletionStage<KeyLookup> either(
             CompletionStage<KeyLookup> first, Supplier<CompletionStage<KeyLookup>> second) {
         return first.thenCompose(result -> result instanceof KeyLookup.Found
@@ -49,7 +49,10 @@ final class KeyServerClient {
                 : second.get().thenApply(other -> other instanceof KeyLookup.Found ? other : result));
     }
 
-    /** An unknown key ID causes an early download, because the issuer may have rotated its keys. */
+    /**
+     * Looks the key up in a JWK set. An unknown key ID causes an early download, because the issuer may have rotated
+     * its keys.
+     */
     private CompletionStage<KeyLookup> inKeySet(URI address, @Nullable String id) {
         return cache.get(address, PublicKeyCache.KEY_TTL, true)
                 .thenCompose(result -> result instanceof KeyLookup.Found found

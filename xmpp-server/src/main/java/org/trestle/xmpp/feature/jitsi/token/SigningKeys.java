@@ -20,7 +20,7 @@ public record SigningKeys(List<SigningKey> keys) {
     public static final int MAX_FILE_BYTES = 256 << 10;
     private static final int MAX_KEYS = 100;
 
-    /** Also matches a single bracket, which is the first line of indented JSON. */
+    /** Matches the beginning of JSON, including a single bracket, which is the first line of indented JSON. */
     private static final Pattern JSON = Pattern.compile("(?s)(\\[\\s*)?\\{\\s*([\"“].*|})?|\\[\\s*]?");
 
     private static final Pattern JWK_MEMBER = Pattern.compile("\\b(kty|x5c)\\\\?[\"'”]?\\s*:");

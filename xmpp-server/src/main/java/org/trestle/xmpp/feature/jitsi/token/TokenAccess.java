@@ -33,7 +33,8 @@ public record TokenAccess(FeatureServices site) {
     }
 
     /**
-     * The same check for a JID. Call bridges are admitted, because the operator has authorized them for every domain.
+     * Returns whether a JID may use the installation. Call bridges are admitted, because the operator has authorized
+     * them for every domain.
      */
     boolean admits(String installation, Jid user) {
         ClientSession session = session(user);

@@ -42,6 +42,8 @@ final class JoinAdmission {
     private static final int HEAP_BYTES_PER_REQUEST = 512;
 
     /**
+     * The limits on concurrent joins.
+     *
      * @param stanzas the total weight of the joins in progress
      * @param bytes the heap for the requests that wait or are in progress
      */
@@ -60,7 +62,10 @@ final class JoinAdmission {
     private final Object lock = new Object();
     private final Map<BareJid, RoomJoins> rooms = new HashMap<>();
 
-    /** The rooms with waiting joins that are within their own share, in the order of their turns. */
+    /**
+     * The rooms that have waiting joins and use less than their half of the capacity, in the order in which they are
+     * served.
+     */
     private final Set<RoomJoins> ready = new LinkedHashSet<>();
 
     private long stanzas;
@@ -90,7 +95,7 @@ final class JoinAdmission {
         final long bytes;
         final long since;
 
-        /** Zero unless the join was admitted. */
+        /** The capacity that the join occupies, in stanzas. It is zero until the join is admitted. */
         long weight;
 
         Join(long bytes, long since) {

@@ -71,7 +71,8 @@ public final class JoinScheduler {
                 .toCompletableFuture();
         Runnable unlessClosed = () -> {
             if (sender.isClosed()) {
-                completed.complete(null); // Nothing would remove the occupant again.
+                completed.complete(
+                        null); // The sender has closed, so an occupant that joined now would never be removed.
             } else {
                 attempt.run();
             }
@@ -110,7 +111,8 @@ public final class JoinScheduler {
             now.run();
             return;
         }
-        // The capacity is released behind the join's own fan-out, so that a slow event loop slows the admissions down.
+        // The capacity is released only after the join's own presence broadcast has been written, so that a slow event
+        // loop slows down further joins.
         completed.thenRun(() -> deliveries.within(sender.loop(), RELEASE_MILLIS, () -> released.complete(null)));
         int period = live.occupants().size() < HUGE_OCCUPANTS ? LARGE_ROOM_PERIOD_MILLIS : HUGE_PERIOD_MILLIS;
         sender.loop().schedule(later, period - timers.now().toEpochMilli() % period, TimeUnit.MILLISECONDS);

@@ -22,7 +22,7 @@ public final class RoomBacklog {
     private static final int HEAP_PERCENT = 3;
     private static final int STANZA_OVERHEAD_BYTES = 512;
 
-    /** A sender whose backlog stays within this is served whatever the others do. */
+    /** A sender whose backlog stays within this size is always served, regardless of the other senders. */
     private static final int GUARANTEED_SENDER_BYTES = 8 << 10;
 
     private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
@@ -39,7 +39,10 @@ public final class RoomBacklog {
         this.budget = new Budget(Resource.ROOM_REQUESTS, limit, registry);
     }
 
-    /** The content is held twice, as the stanza and as the command that is made of it. */
+    /**
+     * Returns the memory that a waiting stanza occupies. Its content is held twice: in the stanza and in the log
+     * command that is built from it.
+     */
     private static long weight(Stanza stanza) {
         return STANZA_OVERHEAD_BYTES + stanza.footprint() + (long) stanza.payload().length;
     }
@@ -57,8 +60,8 @@ public final class RoomBacklog {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            // A client would not notice that leaving was refused, so it may use the whole budget. Beyond that, a flood
-            // of it ends the session, which leaves all rooms too.
+            // A client would not notice that its request to leave a room was refused, so unavailable presence may use
+            // the whole budget. Beyond that, the session is ended, which also removes it from all rooms.
             if (budget.admits(weight, Priority.RESERVED)
                     || waiting <= GUARANTEED_LEAVING_BYTES
                     || sender.priority() == Priority.RESERVED) {

@@ -20,6 +20,8 @@ final class DeliveryBatch implements Runnable {
     record Recipient(Occupant occupant, Endpoint endpoint) {}
 
     /**
+     * One room event in the batch.
+     *
      * @param stanzas one stanza per recipient, with null for a recipient that gets none; or a single stanza for all
      *     recipients
      */

@@ -72,8 +72,8 @@ final class RoomDelivery {
     }
 
     /**
-     * The occupants ({@code of}) that concern this node: those connected to it ({@code here}), and those whose session
-     * replicas it holds ({@code replicated}).
+     * The occupants of a room ({@code of}), and those of them that concern this node: the occupants connected to it
+     * ({@code here}), and those whose session replicas it holds ({@code replicated}).
      */
     private record Audience(
             Collection<Occupant> of, long changes, Map<EventLoop, List<Recipient>> here, List<Occupant> replicated) {}
@@ -93,10 +93,10 @@ final class RoomDelivery {
     /** The real address of the occupant who has caused the current event; null if the room has. */
     private @Nullable Jid author;
 
-    /** The audience of the previous event. */
+    /** The recipients of the previous event, which are cached for the next one. */
     private @Nullable Audience last;
 
-    /** The batches for that audience that can still accept events. */
+    /** For each event loop, the batch for the cached recipients that can still accept events. */
     private final Map<EventLoop, DeliveryBatch> batches = new LinkedHashMap<>();
 
     RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomBatcher batcher) {
@@ -150,7 +150,9 @@ final class RoomDelivery {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // A room replaces the collection on each change.
+    @SuppressWarnings(
+            "ReferenceEquality") // Comparing references is enough, because a room replaces its collection of occupants
+                                 // on each change.
     private Audience audience(Collection<Occupant> occupants) {
         Audience known = last;
         long changes = endpoints.modificationCount();

@@ -66,8 +66,9 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     }
 
     /**
-     * Makes a room its own creator. A new account of the deleted name is then not charged for the room, and {@link
-     * RoomCleanup} does not mistake it for one that an anonymous user has left behind.
+     * Records the room itself as its creator, so that its memory counts against no account. A new account with the
+     * deleted name is then not charged for the room, and {@link RoomCleanup} does not mistake it for one that an
+     * anonymous user has left behind.
      */
     private CompletionStage<Void> chargeToItself(String address) {
         Change.Builder change = Change.of();

@@ -165,7 +165,10 @@ public final class RoomBackup {
         return new Change.Op(table, key, new byte[0], true, Change.ANY);
     }
 
-    /** Nodes treat a written history row as a new message. Without a session it is neither delivered nor bounced. */
+    /**
+     * Removes the sender's session from a history row. Nodes treat a written history row as a new message, but a
+     * message without a session is neither delivered nor bounced.
+     */
     private static byte[] withoutSession(byte[] historyRow) {
         HistoryEntry kept = HistoryEntry.decode(historyRow);
         GroupMessage output = kept.message();
@@ -174,7 +177,10 @@ public final class RoomBackup {
         return new HistoryEntry(detached, kept.sender(), kept.nonAnonymous(), kept.tombstone()).encode();
     }
 
-    /** A room that the backup does not contain becomes temporary, so it lasts until its occupants have left. */
+    /**
+     * Returns a room in its rolled-back state. A room that the backup does not contain becomes temporary, so it lasts
+     * until its occupants have left.
+     */
     private Room rolledBack(String address, Room current) {
         Row row = savedRooms.get(address);
         if (row == null) {

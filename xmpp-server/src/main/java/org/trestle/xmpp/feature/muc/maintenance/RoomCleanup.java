@@ -56,7 +56,7 @@ public final class RoomCleanup implements AutoCloseable {
     /** Guards {@link #queue}, {@link #running} and {@link #failed}. */
     private final Object lock = new Object();
 
-    /** The addresses to check. */
+    /** The addresses of the rooms to check. */
     private final Set<String> queue = new LinkedHashSet<>();
 
     private boolean running;
@@ -98,7 +98,9 @@ public final class RoomCleanup implements AutoCloseable {
     void checkAll() {
         List<String> addresses = ledger.addresses();
         synchronized (lock) {
-            addresses.addAll(failed); // Another node may have removed them; the alarm must end in that case too.
+            addresses.addAll(
+                    failed); // Another node may have removed the rooms whose cleanup failed here; the alarm must end in
+                             // that case too.
             enqueue(addresses, Duration.ZERO);
         }
     }
@@ -238,7 +240,10 @@ public final class RoomCleanup implements AutoCloseable {
                 : change.put(events.table(), events.key(), RoomWriter.NO_EVENTS).build();
     }
 
-    /** Removes the affiliations of ended anonymous sessions, and makes a room temporary if no account has a stake in it. */
+    /**
+     * Removes the affiliations of ended anonymous sessions, and makes a room temporary if it belongs only to anonymous
+     * users.
+     */
     private Room withoutAnonymousLeftovers(String address, Room room) {
         List<String> ended = room.affiliations().keySet().stream()
                 .filter(this::isEndedAnonymous)

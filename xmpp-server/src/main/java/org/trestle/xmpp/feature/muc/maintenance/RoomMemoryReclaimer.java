@@ -87,7 +87,7 @@ public final class RoomMemoryReclaimer {
     private void pass(RoomPool pool) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         try {
-            // The share of rooms is smaller during a rolling upgrade, which is no reason to discard anything.
+            // The memory limit for rooms is lower during a rolling upgrade, which is no reason to discard anything.
             if (cluster.serving() && cluster.level() >= Cluster.RESOURCE_LIMITS) {
                 changes(pool)
                         .forEach(change -> commits.add(writer.commit(change).toCompletableFuture()));

@@ -227,7 +227,7 @@ public final class LiveRoom {
         recentMessages.computeIfAbsent(session, who -> new RecentMessages()).sessionMoved();
     }
 
-    /** The sequence number of the session's last message in this room; 0 if none is known. */
+    /** Returns the sequence number of the session's last message in this room, or 0 if none is known. */
     public int lastNumber(String session) {
         RecentMessages known = recentMessages.get(session);
         return known == null ? 0 : known.lastNumber();

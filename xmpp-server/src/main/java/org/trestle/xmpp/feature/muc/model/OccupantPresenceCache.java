@@ -25,7 +25,10 @@ public final class OccupantPresenceCache {
 
     private static final int MAX_CACHED_PRESENCE_BYTES = 4 << 10;
 
-    /** No budget counts this cache, so the garbage collector may discard it when memory is short. */
+    /**
+     * The cached presence by nickname. It counts against no memory budget, so the garbage collector may discard it when
+     * memory is short.
+     */
     private SoftReference<@Nullable Map<String, CachedPresence>> cache = new SoftReference<>(null);
 
     public CachedPresence of(Occupant occupant, Affiliation affiliation, Function<Occupant, CachedPresence> builder) {

@@ -9,7 +9,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * hashes of the messages that have no number. Written on the thread that applies the log; any thread may read it.
  */
 final class RecentMessages {
-    /** Larger than the number of stanzas that clients send without an acknowledgement. */
+    /**
+     * The number of messages that are remembered. It exceeds the number of stanzas that clients send without an
+     * acknowledgement.
+     */
     private static final int WINDOW_MESSAGES = 128;
 
     /** A ring buffer of the most recent values. The value 0 marks an empty slot. */
@@ -28,7 +31,7 @@ final class RecentMessages {
             values.set(Math.floorMod(next.getAndIncrement(), WINDOW_MESSAGES), value);
         }
 
-        /** Returns 0 if the ring is empty. */
+        /** Returns the newest value, or 0 if the ring is empty. */
         long newest() {
             return values.get(Math.floorMod(next.get() - 1, WINDOW_MESSAGES));
         }
@@ -37,7 +40,7 @@ final class RecentMessages {
             return values.get(0) == 0;
         }
 
-        /** Returns 0 until the ring is full. */
+        /** Returns the oldest value, or 0 until the ring is full. */
         long oldest() {
             return values.get(Math.floorMod(next.get(), WINDOW_MESSAGES));
         }
@@ -95,15 +98,16 @@ final class RecentMessages {
     }
 
     /**
-     * Also compares hashes, because the first copy of a numbered message may have been committed by an older node that
-     * writes no numbers.
+     * Returns whether the message is a duplicate. Hashes are compared too, because the first copy of a numbered message
+     * may have been committed by an older node that writes no sequence numbers.
      */
     boolean contains(int number, String id, byte[] content) {
         return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));
     }
 
     /**
-     * A number older than all remembered ones counts as seen. Numbers wrap around, so they are compared by difference.
+     * Returns whether the sequence number has been seen. A number older than all remembered ones counts as seen.
+     * Numbers wrap around, so they are compared by subtraction.
      */
     private boolean contains(int number) {
         int oldest = (int) numbers.oldest();

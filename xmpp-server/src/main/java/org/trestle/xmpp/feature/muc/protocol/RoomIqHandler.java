@@ -209,7 +209,8 @@ final class RoomIqHandler {
     }
 
     /**
-     * A reply is addressed to a nickname. For a secondary session, a prefix in the ID therefore identifies the session.
+     * Marks the ID of a forwarded request. The reply is addressed to a nickname, so for a secondary session of that
+     * nickname, a prefix in the ID identifies the session.
      */
     private static Iq marked(Iq request, Occupant requester) {
         return requester.primary()

@@ -77,7 +77,13 @@ final class RoomMessageHandler {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             store.limits().checkSubject(live, sender.jid(), content);
-            store.put(change, live, sender, sender.version()); // Conflicts with a concurrent change of the sender.
+            store.put(
+                    change,
+                    live,
+                    sender,
+                    sender
+                            .version()); // Rewriting the sender's row makes this change conflict with a concurrent
+                                         // change of the sender.
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();

@@ -82,7 +82,9 @@ final class RoomOwnerHandler {
         Room now = RoomConfigForm.read(form, room);
         RoomRules rules = store.rules(live);
         for (String owner : room.affiliations().keySet()) {
-            if (rules.isRequired(Jid.of(owner))) { // Regardless of the owner list in the form.
+            if (rules.isRequired(Jid.of(
+                    owner))) { // A user that the meeting requires stays an owner, regardless of the owner list in the
+                               // form.
                 now = now.with(owner, Affiliation.OWNER);
             }
         }

@@ -122,7 +122,8 @@ public final class RoomPresenceHandler {
             room = withRuleAffiliation(rules, live, before, from);
             admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
-                room = room.with(from.bare().toString(), Affiliation.MEMBER); // Admitted by the password.
+                room = room.with(
+                        from.bare().toString(), Affiliation.MEMBER); // A user who knows the password becomes a member.
             }
         }
         Occupant holder = live.byNickname(nick);

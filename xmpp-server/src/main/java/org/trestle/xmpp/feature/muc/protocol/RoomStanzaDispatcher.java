@@ -97,7 +97,7 @@ public final class RoomStanzaDispatcher {
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (!(source instanceof Endpoint sender)) {
-            return; // A bounce from this server. The occupant is removed when its session ends.
+            return; // This error is a bounce from this server. The occupant is removed when its session ends.
         }
         try {
             committer.admit(stanza, sender);
@@ -257,7 +257,8 @@ public final class RoomStanzaDispatcher {
             // A message that the client resends through another node may already have been committed.
             boolean mayBeDuplicate = sender instanceof ClientSession session
                     && session.management().inbound().hasRecentlyMigrated();
-            int number = sender.sequenceNumber(); // Valid only while this stanza is being routed.
+            int number =
+                    sender.sequenceNumber(); // The sequence number is available only while this stanza is being routed.
             if (sender instanceof ClientSession session
                     && session.management().inbound().wasCommitted(number)) {
                 return;

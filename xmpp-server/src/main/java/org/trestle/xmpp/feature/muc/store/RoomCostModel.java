@@ -15,12 +15,16 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
 
 /**
- * Decides who is charged for a row of a room, and how much. A charge estimates the heap that the row occupies on each
- * node, including its decoded form. An occupant pays for its presence and its messages in the history. All other rows
- * are charged to the creator of the room, or to the meeting itself in the rooms of Jitsi Meet. Thread-safe.
+ * Decides whose memory quota each row of a room counts against (its payer), and with how many bytes (its charge). A
+ * charge estimates the heap that the row occupies on each node, including its decoded form. An occupant pays for its
+ * presence and its messages in the history. All other rows are charged to the creator of the room, or to the meeting
+ * itself in the rooms of Jitsi Meet. Thread-safe.
  */
 public final class RoomCostModel {
-    /** The key is a room and the value the bare JID that is charged for it. Granting ownership does not move the charge. */
+    /**
+     * The replicated table that maps each room to the bare JID whose quota the room counts against. Granting ownership
+     * does not change that JID.
+     */
     static final String CREATORS = RoomStore.TABLE_PREFIX + "creator";
 
     /** A larger event row is replaced by an empty one as soon as it has been delivered. */
@@ -35,7 +39,11 @@ public final class RoomCostModel {
     private static final int PREPAID_OCCUPANT_BYTES = 384;
     private static final int PREPAID_PARTICIPANT_BYTES = 2_304;
 
-    /** @param name a bare JID, the domain of a call bridge, or the address of a room that is charged for itself */
+    /**
+     * The owner of a memory quota that rows of rooms count against.
+     *
+     * @param name a bare JID, the domain of a call bridge, or the address of a room that is charged for itself
+     */
     public record Payer(String name, RoomPool pool) {}
 
     public enum Kind {
@@ -90,7 +98,7 @@ public final class RoomCostModel {
         return priorities.of(user) == Priority.ANONYMOUS;
     }
 
-    /** Returns the payer for what a user does in a room. */
+    /** Returns the owner of the quota that a user's presence and messages in a room count against. */
     Payer ofUser(String room, Jid user) {
         RoomRules rules = rules(room);
         Priority priority = priorities.of(user);
@@ -104,7 +112,7 @@ public final class RoomCostModel {
         return new Payer(name, rules.isServiceAccount(user) ? RoomPool.RESERVED : RoomPool.ACCOUNTS);
     }
 
-    /** Returns the payer for the rows that belong to a room as a whole. */
+    /** Returns the owner of the quota that the rows of a room as a whole count against. */
     Payer ofRoom(String address, @Nullable Room room) {
         if (isMeeting(address)) {
             return new Payer(address, RoomPool.MEETINGS);
@@ -128,7 +136,10 @@ public final class RoomCostModel {
         return new Charge(payer, Kind.HISTORY, (long) ROW_OVERHEAD_BYTES + key.length() + valueBytes);
     }
 
-    /** The charge covers the room's event row, and the affiliations, which take about three times as much when decoded. */
+    /**
+     * Returns the memory charged for a room's row. It covers the room's event row, and the affiliations, which take
+     * about three times as much when decoded.
+     */
     static Charge room(String key, byte[] value, boolean persistent, Payer payer) {
         long bytes = ROOM_OVERHEAD_BYTES + MAX_STORED_EVENT_BYTES + 3L * key.length() + 4L * value.length;
         return new Charge(payer, persistent ? Kind.PERSISTENT_ROOM : Kind.TEMPORARY_ROOM, bytes);

@@ -20,11 +20,11 @@ import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Sums the charges of all rows of rooms by room, payer and pool. Each node derives the sums from the replicated tables, and
- * adds the changes that it has submitted but not yet applied. Thread-safe.
+ * Sums the memory that the rows of rooms occupy, by room, by quota owner (payer) and by memory pool. Each node derives
+ * the sums from the replicated tables, and adds the changes that it has submitted but not yet applied. Thread-safe.
  */
 public final class RoomLedger {
-    /** What one payer is charged. {@code bytes} does not include {@code historyBytes}. */
+    /** The memory that counts against one quota. {@code bytes} does not include {@code historyBytes}. */
     record Usage(long bytes, long historyBytes, int rooms, int persistentRooms) {
         static final Usage NONE = new Usage(0, 0, 0, 0);
 
@@ -41,7 +41,7 @@ public final class RoomLedger {
 
     public record RowId(String table, String key) {}
 
-    /** The rows of one address. They may outlive the room until the cleanup has removed them. */
+    /** The rows of one room address. They may outlive the room until the cleanup has removed them. */
     private static final class Entry {
         final Map<RowId, Charge> rows = new HashMap<>();
         Payer payer;
@@ -70,7 +70,10 @@ public final class RoomLedger {
         this.costModel = costModel;
     }
 
-    /** Must be called after {@link RoomStore#follow}, because the ledger reads the rooms that the store has decoded. */
+    /**
+     * Starts to follow the tables. Must be called after {@link RoomStore#follow}, because the ledger reads the rooms
+     * that the store has decoded.
+     */
     public Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
         for (String table : TableCatalog.names()) {
@@ -115,7 +118,8 @@ public final class RoomLedger {
                 entry.payer = payer;
                 entry.meeting = meeting;
                 List<RowId> ids = new ArrayList<>(entry.rows.keySet());
-                // The history is charged like the occupants who wrote it, so they go first.
+                // Occupants are updated first, because each history row counts against the same quota as the occupant
+                // who wrote it.
                 ids.sort(Comparator.comparing(id -> !id.table().equals(RoomStore.OCCUPANTS)));
                 ids.forEach(id -> update(address, entry, id));
             }

@@ -25,13 +25,16 @@ public final class RoomLimits {
     /** Owners and administrators may enter a full room, up to this many beyond the limit (XEP-0045 7.2.9). */
     private static final int EXTRA_ADMINISTRATORS = 10;
 
-    /** With this few places left, joins are serialized so that two nodes cannot give away the same place. */
+    /**
+     * When a room is this close to its occupant limit, joins are serialized so that two nodes cannot both admit the
+     * last occupant.
+     */
     private static final int CONTENDED_PLACES = 8;
 
     private static final int ROOMS_PER_SESSION = 500;
     private static final int SUBJECT_BYTES = 16 << 10;
 
-    // For anonymous users and guests.
+    // The following limits apply to anonymous users and guests.
     private static final int TEMPORARY_ROOMS_PER_SESSION = 50;
     private static final int TEMPORARY_SUBJECT_BYTES = 4 << 10;
     private static final int TEMPORARY_AFFILIATIONS = 100;
@@ -93,7 +96,8 @@ public final class RoomLimits {
         if (!rules.areMeetings() && !temporary && room.affiliation(user).atLeast(Affiliation.ADMIN)) {
             max += EXTRA_ADMINISTRATORS;
         } else if (temporary && !quota.isChargedToAnonymous(live)) {
-            max -= max / 10; // A tenth of the places in an account's room is kept for accounts.
+            max -= max
+                    / 10; // A tenth of the occupant limit of an account's room is reserved for users with an account.
         }
         long present = rules.areMeetings()
                 ? live.occupants().stream()
@@ -101,7 +105,7 @@ public final class RoomLimits {
                         .count()
                 : live.occupants().size();
         boolean contended = max - present <= CONTENDED_PLACES;
-        // A pending join may already have been applied. Counting it twice must not cost the last places.
+        // A pending join may already have been applied. Counting it twice must not make the room appear full.
         long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
         RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
         return contended;

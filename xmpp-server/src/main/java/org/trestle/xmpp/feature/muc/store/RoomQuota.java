@@ -29,12 +29,12 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Decides whether a change of a room fits into the limits of its payers and their pools. The decision is made from the rows
- * that the change writes, so it covers every kind of request. A change that needs no more memory is always admitted; that
- * includes leaving and talking. Thread-safe.
+ * Decides whether a change of a room fits into the memory quotas of the affected users and rooms (the payers), and into
+ * their memory pools. The decision is made from the rows that the change writes, so it covers every kind of request. A
+ * change that needs no more memory is always admitted; that includes leaving a room and sending a message. Thread-safe.
  */
 public final class RoomQuota {
-    /** Large payers and the history may fill a pool up to this percentage. */
+    /** The room history, and users who already occupy much memory, may fill a pool up to this percentage. */
     public static final int OPTIONAL_PERCENT = 70;
 
     /** New occupants and rooms may fill a pool up to this percentage. The rest is kept for presence updates. */
@@ -43,7 +43,7 @@ public final class RoomQuota {
     /** Call bridges and the Jitsi focus may use any pool until all pools together reach this percentage. */
     private static final int RESERVED_PERCENT = 95;
 
-    // A payer that stays within these amounts is an ordinary user, and is served after the large ones are refused.
+    // A user who stays within these amounts counts as ordinary, and is still served when larger users are refused.
     public static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
     private static final int SMALL_ACCOUNT_BYTES = 128 << 10;
     private static final int SMALL_OCCUPANT_ROW_BYTES = 4 << 10;
@@ -52,7 +52,7 @@ public final class RoomQuota {
     private static final int MAX_MEETING_BYTES = 1 << 20;
     private static final int MAX_ANONYMOUS_HISTORY_MESSAGE_BYTES = 16 << 10;
 
-    /** Applies until every member has recorded the size of its heap. */
+    /** The memory for all rooms until every member has recorded the size of its heap. */
     private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
 
     private final Cluster cluster;
@@ -87,10 +87,14 @@ public final class RoomQuota {
         return members;
     }
 
-    /** Returns the bytes of all pools together, which follow the heaps of the members and the rest of the state. */
+    /**
+     * Returns the capacity of all pools together in bytes. It depends on the heaps of the members and on the size of
+     * the rest of the replicated state.
+     */
     private long capacity() {
         long share = cluster.tables().use(Resource.STATE_ROOMS).limit();
-        // Below feature level 5 the share counts rows only, and charges are about twice as large as the rows.
+        // Below feature level 5, the limit for rooms counts only the stored rows, and the memory charged for a row is
+        // about twice its stored size.
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
     }
 
@@ -188,12 +192,12 @@ public final class RoomQuota {
         return used <= onePercent * percent;
     }
 
-    /** What one change adds to the charges of one payer. */
+    /** The memory that one change adds to the usage of one quota. */
     private static final class Growth {
         final String room;
         long bytes;
         long historyBytes;
-        /** Whether only existing occupants grow, and their presence stays small. */
+        /** Whether the change only enlarges the presence of existing occupants, and that presence stays small. */
         boolean smallUpdate = true;
 
         Growth(String room) {
@@ -307,7 +311,8 @@ public final class RoomQuota {
         RoomPool pool = payer.pool();
         long bytes = ledger.usage(payer).bytes() + growth.bytes;
         boolean ofRoom = payer.name().equals(growth.room);
-        // A participant's affiliation enlarges the meeting. The meeting's polls and files must not prevent a join.
+        // A joining participant's affiliation enlarges the meeting's row. The join is admitted even if polls and files
+        // have used up the meeting's quota.
         boolean forNewcomer = ofRoom && joins;
         if (bytes > limit(payer, growth.room) && !forNewcomer) {
             throw refusal(

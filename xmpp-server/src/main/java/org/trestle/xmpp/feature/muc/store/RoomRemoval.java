@@ -25,7 +25,8 @@ import org.trestle.xmpp.xml.Element;
  * own row. Whatever remains belongs to no room, and {@code RoomCleanup} continues with it.
  */
 public final class RoomRemoval {
-    // Together with one oversized occupant and the event that ends the room, these stay below the size of a command.
+    // Together with one oversized occupant and the event that ends the room, these batch sizes stay below the size
+    // limit of a log command.
     private static final int MAX_OCCUPANT_BATCH_BYTES = 160 << 10;
     private static final int MAX_ROW_BATCH_BYTES = 96 << 10;
 

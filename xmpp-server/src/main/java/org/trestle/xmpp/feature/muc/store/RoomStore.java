@@ -364,8 +364,9 @@ public final class RoomStore {
      * length.
      */
     List<Row> history(LiveRoom live) {
-        Set<String> hidden =
-                rejectedMessages.keys(); // Read first, because a key is unhidden only after its row is deleted.
+        Set<String> hidden = rejectedMessages
+                .keys(); // The hidden keys are read before the rows, because a key stops being hidden only after its
+                         // row is deleted.
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;

@@ -164,14 +164,17 @@ public final class RoomUpdate {
         return sessions;
     }
 
-    /** When a different room of the same address replaces this one, the occupants have never shown its password. */
+    /**
+     * Returns whether an occupant has never presented the room's password, which is the case when a different room with
+     * the same address replaces this one.
+     */
     private static boolean lacksPassword(Room before, Room after, Affiliation affiliation) {
         return !before.salt().equals(after.salt())
                 && !after.config().password().isEmpty()
                 && affiliation != Affiliation.OWNER;
     }
 
-    /** XEP-0045 10.2.1. */
+    /** Adds the events that notify the occupants of a configuration change (XEP-0045 10.2.1). */
     private static void announceConfiguration(List<RoomEvent> events, Room before, Room after) {
         if (before.config().nonAnonymous() != after.config().nonAnonymous()) {
             events.add(new RoomEvent.Reconfigured(List.of(104, after.config().nonAnonymous() ? 172 : 173)));

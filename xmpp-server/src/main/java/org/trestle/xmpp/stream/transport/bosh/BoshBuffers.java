@@ -29,7 +29,7 @@ final class BoshBuffers {
     /** @param otherBytes output that is not charged to a session */
     void update(long otherBytes) {
         requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);
-        // A session rarely needs its cache, so the cache is shed first.
+        // A session rarely needs its response cache, so the cache is discarded first when memory is short.
         cache.set(BufferBudgets.inputCharge(window.responseCache().bytes()), Priority.UNAUTHENTICATED);
     }
 

@@ -15,7 +15,10 @@ import org.trestle.xmpp.xml.XmlWriter;
  * @param secure whether the client uses HTTPS
  */
 record BoshParameters(long first, int waitSeconds, int hold, boolean acknowledged, String version, boolean secure) {
-    /** In seconds. It is below the 60 s after which nginx and many load balancers abort an idle request by default. */
+    /**
+     * The maximum time for which a request is held, in seconds. It is below the 60 s after which nginx and many load
+     * balancers abort an idle request by default.
+     */
     private static final int MAX_WAIT_SECONDS = 50;
 
     private static final int MAX_HELD_REQUESTS = 1;

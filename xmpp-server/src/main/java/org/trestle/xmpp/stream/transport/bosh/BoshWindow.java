@@ -43,7 +43,8 @@ public final class BoshWindow {
     BoshWindow(long first, int maxRequests) {
         this.next = first;
         this.maxRequests = maxRequests;
-        this.responseCache = new BoshResponseCache(maxRequests + 1); // The additional request may be a pause.
+        this.responseCache = new BoshResponseCache(
+                maxRequests + 1); // The cache has room for one additional request, which may be a pause.
     }
 
     /** Adds a request. Returns false if its ID is outside the window or its key is wrong. */

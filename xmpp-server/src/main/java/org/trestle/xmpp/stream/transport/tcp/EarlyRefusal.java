@@ -38,8 +38,8 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     private final ByteBuffer alert;
 
     /**
-     * The connections passed on in this batch of accepts and in the previous one. They may not have reached the queue yet, and would
-     * otherwise all be promised its last free place.
+     * The number of connections that were admitted in this batch of accepts and in the previous one. They may not have
+     * reached the handshake queue yet; without this count, all of them would be admitted for its last free slot.
      */
     private int passed;
 
@@ -67,7 +67,10 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The client of a load balancer is not known yet, so its stream decides later. */
+    /**
+     * Returns whether the connection must be refused now. The client of a load balancer is not known yet, so its stream
+     * makes that decision later.
+     */
     private boolean isOverLimit(ConnectionPeer peer) {
         return !proxies.isProxy(peer) && gate.refuses(peer, false, passed + passedBefore);
     }

@@ -46,7 +46,9 @@ public final class StreamServer {
         /** Returns the load balancers that send a PROXY protocol header to this port. */
         ProxyProtocol proxies();
 
-        /** The gate of client streams; null for call bridges, whose port is reserved for them. */
+        /**
+         * Returns the admission gate for client logins, or null for the component port, which only call bridges use.
+         */
         default @Nullable HandshakeGate gate() {
             return null;
         }

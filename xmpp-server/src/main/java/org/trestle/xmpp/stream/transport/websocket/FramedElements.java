@@ -98,7 +98,7 @@ final class FramedElements {
         if (rest) {
             return violation("a frame must contain only one element");
         }
-        tokenizer.next(); // Finding nothing more makes the tokenizer release a large buffer.
+        tokenizer.next(); // A call that finds no further token makes the tokenizer release a large buffer.
         StartTag tag = child.tag();
         if (tag.is("close", FRAMING)) {
             return new Token.Close();

@@ -50,7 +50,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketTransport.class);
     private static final String FRAMING = " xmlns='" + FramedElements.FRAMING + "'";
 
-    /** Some clients compare this element character by character. */
+    /** The closing element, in exactly the form that some clients compare character by character. */
     private static final String CLOSE = "<close xmlns=\"" + FramedElements.FRAMING + "\" />";
 
     private final WebClient client;
@@ -177,7 +177,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
 
     // Output.
 
-    /** Nothing may precede {@code <open}, because some clients match the raw text. */
+    /** Sends the stream header. Nothing may precede {@code <open}, because some clients match the raw text. */
     @Override
     public void open(ServerHeader header, @Nullable List<Element> features) {
         output.xml("<open" + FRAMING + StreamXml.attributes(header) + "/>");
@@ -218,7 +218,10 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         context().writeAndFlush(new PingWebSocketFrame());
     }
 
-    /** A redirection is sent as an attribute of {@code <close/>} instead of as a stream error (RFC 7395 3.6.1). */
+    /**
+     * Closes the server's stream. A redirection is sent as an attribute of {@code <close/>} instead of as a stream
+     * error (RFC 7395 3.6.1).
+     */
     @Override
     public void end(@Nullable StreamError error) {
         input.readUntilClosed();
