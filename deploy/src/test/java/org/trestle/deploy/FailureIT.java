@@ -228,7 +228,7 @@ final class FailureIT {
         String bridgeEnd = cb1.awaitEnd(Await.TIMEOUT);
         assertTrue(clientEnd.contains("system-shutdown"), clientEnd);
         assertTrue(bridgeEnd.startsWith("system-shutdown"), bridgeEnd);
-        assertTrue(bridgeEnd.contains("lost its cluster"), "the reason in words: " + bridgeEnd);
+        assertTrue(bridgeEnd.contains("lost quorum"), "the reason in words: " + bridgeEnd);
         assertEquals("NO QUORUM", isolated.state());
         String status = Await.until(Await.TIMEOUT, () -> "the words for it: " + cluster.status(isolated), () -> {
             String now = cluster.status(isolated);

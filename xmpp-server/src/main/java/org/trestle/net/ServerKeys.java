@@ -59,7 +59,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         all.put(OWN, own);
         if (all.equals(current.identities())) {
             return; // Only the current and the previous set of certificates are kept for handshakes in progress. TLS
-                    // caches the keys of each set separately.
+            // caches the keys of each set separately.
         }
         previous = current;
         current = Generation.of(previous.number() + 1, all);

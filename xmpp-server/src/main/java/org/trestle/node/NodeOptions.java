@@ -64,7 +64,7 @@ record NodeOptions(
                 options.given());
         BridgeConfig.read(
                 options); // Only the call bridge uses these options, but they are read here so that invalid values are
-                          // reported.
+        // reported.
         all.checkShared(options);
         return all;
     }

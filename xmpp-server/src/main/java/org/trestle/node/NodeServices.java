@@ -102,7 +102,7 @@ final class NodeServices {
         keys.onReload(turn::refresh);
         started.add("turn meters", new TurnMeters(turn, runtime.metrics));
         queryExecutor = LoginMechanisms.newQueryExecutor();
-        started.add("people", queryExecutor::shutdownNow);
+        started.add("session queries", queryExecutor::shutdownNow);
         journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
         outsideTraffic = new OutsideTraffic(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);

@@ -198,8 +198,8 @@ final class NodeOptionsTest {
         refuses(
                 "trestle.turn.public-address = turn.example.com",
                 "trestle.turn.public-address = \"turn.example.com\", expected an IPv4 or IPv6 address, or null");
-        refuses("trestle.turn.public-address = 0.0.0.0", "expected the address of one machine");
-        refuses("trestle.turn.public-address = \"224.0.0.1\"", "expected the address of one machine");
+        refuses("trestle.turn.public-address = 0.0.0.0", "expected the address of a single host");
+        refuses("trestle.turn.public-address = \"224.0.0.1\"", "expected the address of a single host");
         refuses(
                 "trestle.turn.name = \"*.example.com\"",
                 "expected the name of this host, such as turn1.example.com, or null; this is a wildcard");

@@ -157,7 +157,7 @@ final class IncomingRequest {
         if (needed > 0 && !budget.acquire(needed, operator)) {
             return route.refusal(
                     HttpResponseStatus.SERVICE_UNAVAILABLE,
-                    "this node has no memory for so much content now; try again in a moment");
+                    "this node has no memory left for a request body of this size; retry in a moment");
         }
         chargedBytes += Math.max(0, needed);
         operatorBytes += operator ? Math.max(0, needed) : 0;

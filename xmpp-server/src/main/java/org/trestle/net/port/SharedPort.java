@@ -106,7 +106,7 @@ public final class SharedPort {
             } else {
                 listening.completeExceptionally(new IOException(
                         "cannot listen on " + address.getAddress().getHostAddress() + " port " + address.getPort()
-                                + ": " + done.cause().getMessage() + "; stop what uses this port, or set "
+                                + ": " + done.cause().getMessage() + "; stop the program that uses this port, or set "
                                 + settings.option(),
                         done.cause()));
             }

@@ -40,9 +40,8 @@ final class BackupWriter {
         names.remove(BackupTables.ACCOUNTS);
         names.add(
                 0,
-                BackupTables
-                        .ACCOUNTS); // The accounts table comes first even if it is empty, because it determines the
-                                    // owners of other rows.
+                BackupTables.ACCOUNTS); // The accounts table comes first even if it is empty, because it determines the
+        // owners of other rows.
         return names;
     }
 

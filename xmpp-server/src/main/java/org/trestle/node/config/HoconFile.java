@@ -96,7 +96,7 @@ final class HoconFile {
         }
         if (bytes.length > MAX_FILE_BYTES) {
             throw new ConfigurationException(file + ": this file is larger than " + (MAX_FILE_BYTES >> 20)
-                    + " MiB, so it is no configuration file");
+                    + " MiB, which is too large for a configuration file");
         }
         String text = LINE_END.matcher(TextDecoder.decode(bytes)).replaceAll("\n");
         int zero = text.indexOf('\0');

@@ -139,7 +139,7 @@ final class HoconSyntaxCheck {
         }
         String name = text.substring(start, at).strip();
         if (name.startsWith(".") || name.endsWith(".") || (name.contains("..") && !name.contains("\""))) {
-            throw mistake(start, "the name of the option has a dot too many");
+            throw mistake(start, "the name of the option has an extra dot");
         }
     }
 
@@ -235,7 +235,7 @@ final class HoconSyntaxCheck {
                 throw unclosedList(open);
             }
             if (peek() == ',') {
-                throw mistake(at, "the list has a comma too many");
+                throw mistake(at, "the list has an extra comma");
             }
             value(option, open);
             skipLines();

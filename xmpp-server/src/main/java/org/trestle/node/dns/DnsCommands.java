@@ -48,7 +48,7 @@ public final class DnsCommands implements Capability {
     private record DnsSettings(DnsState state, List<String> machine) {}
 
     private static final Fields<DnsSettings> SETTINGS = Fields.<DnsSettings>of()
-            .with("Resolvers of the machine", "resolvers", Schema.list(Schema.TEXT), DnsSettings::machine)
+            .with("Resolvers of this host", "resolvers", Schema.list(Schema.TEXT), DnsSettings::machine)
             .with(
                     "Forward zones",
                     "forwardZones",
@@ -228,7 +228,7 @@ public final class DnsCommands implements Capability {
         ClusterTopology site = site();
         String domain = site.domains().get(0);
         String browsers = site.webPort() == 0
-                ? "browsers find nothing: HTTPS is switched off (trestle.listen.web)"
+                ? "browsers cannot discover this server, because HTTPS is disabled (trestle.listen.web)"
                 : "browsers request https://" + domain
                         + "/.well-known/host-meta: configure the web server there to forward it to port "
                         + site.webPort() + " of the nodes";

@@ -286,7 +286,7 @@ final class DnsLinter {
         Name target = record.getTarget();
         String subject = "a record of " + DnsReply.describe(wanted.owner()) + " (" + key(record) + ")";
         if (target.equals(Name.root)) {
-            add(stops, subject + " says that there is no such service here", publish(wanted));
+            add(stops, subject + " declares that the service is not available", publish(wanted));
             return;
         }
         if (!wanted.ports().contains(record.getPort())) {

@@ -90,7 +90,7 @@ public final class NodeDrain {
     }
 
     private @Nullable Void retryLater(Throwable failed) {
-        log.debug("cannot update this node's draining mark in the cluster; will retry: {}", failed.getMessage());
+        log.debug("cannot record this node's drain state in the cluster; will retry: {}", failed.getMessage());
         dependencies.timers().after(MARK_CLEAR_TIME, () -> {
             if (serving != null && dependencies.cluster().serving()) {
                 updateDrainingMark();

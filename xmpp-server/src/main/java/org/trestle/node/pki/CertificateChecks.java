@@ -41,7 +41,7 @@ public final class CertificateChecks {
                     + "to clients, but shows that the chain is complete");
         }
         if (!isForServers(own)) {
-            found.add("it is not for servers (extended key usage)");
+            found.add("its extended key usage does not allow server authentication");
         }
         strength(found, identity);
         return found;

@@ -87,9 +87,8 @@ public final class IdentityLoader {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            locked
-                    .key(); // This call throws if the key is encrypted; in that case the node's file of the same name
-                            // was a different key.
+            locked.key(); // This call throws if the key is encrypted; in that case the node's file of the same name
+            // was a different key.
             throw unusable;
         }
     }

@@ -149,7 +149,7 @@ public final class PkiCommands implements Capability {
             files.area().path(base + ending);
             if (files.area().has(base + ending)) {
                 throw new ConsoleException(
-                        ErrorCategory.CONFLICT, "there is a file " + base + ending + " already; choose another name");
+                        ErrorCategory.CONFLICT, "the file " + base + ending + " already exists; choose another name");
             }
         }
         return base;

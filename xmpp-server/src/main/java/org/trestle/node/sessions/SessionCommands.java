@@ -27,7 +27,7 @@ public final class SessionCommands implements Capability {
 
     @Override
     public String name() {
-        return "people";
+        return "sessions";
     }
 
     @Override

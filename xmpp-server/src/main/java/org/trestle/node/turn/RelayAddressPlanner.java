@@ -95,7 +95,7 @@ public final class RelayAddressPlanner {
             return outside;
         } catch (SocketException unusable) {
             throw new ConsoleException(
-                    "the addresses of this machine cannot be listed: " + unusable.getMessage(), unusable);
+                    "the addresses of this host cannot be listed: " + unusable.getMessage(), unusable);
         }
     }
 
@@ -108,13 +108,12 @@ public final class RelayAddressPlanner {
                     && (address.isLoopbackAddress() || hostAddresses().contains(address))) {
                 candidates.add(address);
             } else if (address != null && text != null && text.equals(config.relayAddress())) {
-                throw new ConsoleException(
-                        "this machine has no address " + text + " (trestle.turn.relay-address); it has "
-                                + String.join(
-                                        ", ",
-                                        hostAddresses().stream()
-                                                .map(NetUtil::toAddressString)
-                                                .toList()));
+                throw new ConsoleException("this host has no address " + text + " (trestle.turn.relay-address); it has "
+                        + String.join(
+                                ", ",
+                                hostAddresses().stream()
+                                        .map(NetUtil::toAddressString)
+                                        .toList()));
             }
         }
         boolean outside = listen.stream().anyMatch(address -> !address.isLoopbackAddress());

@@ -126,7 +126,7 @@ final class RelayLifecycle {
             withLock(() -> start(state));
         } catch (ConsoleException refused) {
             log.error(
-                    "the TURN relay does not start: {}; XMPP keeps running. \"turn enable\" tries again",
+                    "the TURN relay failed to start: {}; XMPP keeps running. Run \"turn enable\" to retry",
                     refused.getMessage());
         }
     }

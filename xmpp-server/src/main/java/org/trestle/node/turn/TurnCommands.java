@@ -108,7 +108,7 @@ public final class TurnCommands {
                 CommandDefinition.change(
                         "turn drain",
                         "[--wait TIME]",
-                        "like disable, but the relay starts again with the node",
+                        "stops the relay like \"turn disable\", but only until the node restarts",
                         TurnCommands::drain),
                 CommandDefinition.change(
                         "turn restart",

@@ -266,7 +266,7 @@ public final class TurnCredentialCommands {
         Duration lifetime = TimeArgument.parseDuration(request.argument(0), MAX_LIFETIME);
         if (lifetime.compareTo(MIN_LIFETIME) < 0) {
             throw new ConsoleException(
-                    "too short; at least 1m. Calls can outlast their credentials, but a new call needs "
+                    "the lifetime must be at least 1m. Calls can outlast their credentials, but a new call needs "
                             + "time to start");
         }
         done(shared().lifetime(lifetime));

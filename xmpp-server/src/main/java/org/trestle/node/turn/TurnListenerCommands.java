@@ -70,7 +70,7 @@ public final class TurnListenerCommands {
                 CommandDefinition.change(
                         "turn delete public-ip",
                         "",
-                        "like turn public-ip none",
+                        "the same as \"turn public-ip none\"",
                         (commands, request) -> commands.publicAddress("")));
     }
 

@@ -79,7 +79,7 @@ public final class TurnOptions {
         String text = address(options, "public-address");
         InetAddress address = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
         if (address != null && (address.isAnyLocalAddress() || address.isMulticastAddress())) {
-            throw options.invalid(TURN + "public-address", "the address of one machine, as clients see it, or null");
+            throw options.invalid(TURN + "public-address", "the address of a single host, as clients see it, or null");
         }
         return text;
     }

@@ -55,7 +55,7 @@ public final class TurnTables implements AutoCloseable {
 
     private static final int SECRET_BYTES = 30;
     private static final String CONFLICT_MESSAGE =
-            "this was changed concurrently; check the result with \"turn credentials list\"";
+            "the TURN settings were changed concurrently; check the result with \"turn credentials list\"";
 
     private final Tables tables;
     private final SecureRandom random;
@@ -157,7 +157,7 @@ public final class TurnTables implements AutoCloseable {
         if (secret != null && keys.stream().anyMatch(key -> key.secret().equals(secret))) {
             return failed(
                     ErrorCategory.CONFLICT,
-                    "this key is there already, and an older key cannot be reactivated: choose another; "
+                    "this key already exists, and an older key cannot be reactivated: choose another; "
                             + "nothing was changed");
         }
         SharedKey fresh = new SharedKey(next, secret == null ? secret() : secret, now, null);

@@ -69,7 +69,7 @@ public final class LoginMechanisms {
      */
     public static ExecutorService newQueryExecutor() {
         return new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_TASKS), task -> {
-            Thread thread = new Thread(task, "people");
+            Thread thread = new Thread(task, "session-queries");
             thread.setDaemon(true);
             return thread;
         });

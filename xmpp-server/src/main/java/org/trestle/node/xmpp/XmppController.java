@@ -54,7 +54,7 @@ public final class XmppController implements XmppControl {
         try {
             dependencies.service().awaitPorts();
         } catch (ConsoleException failed) {
-            log.debug("a port stays closed; the server retries and raises an alarm: {}", failed.getMessage());
+            log.debug("cannot open an XMPP port; will raise an alarm and retry: {}", failed.getMessage());
         }
     }
 

@@ -143,7 +143,7 @@ public final class EndpointMemory {
         return rounded(Math.max(0, bytes - MemoryLimits.SMALL_BACKLOG_BYTES));
     }
 
-    /** Checks whether the endpoint is stalled, and updates its charges. Called about once a second. */
+    /** Checks whether the endpoint is stalled. Called about once a second. */
     void tick() {
         boolean stuck = buffers.directBytes() > 0 || (backlogBytes() > 0 && releasedTotal == releasedAtLastTick);
         boolean behind = stuck || heapWeight > MemoryLimits.SMALL_BACKLOG_BYTES;

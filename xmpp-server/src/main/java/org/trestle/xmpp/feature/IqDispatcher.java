@@ -30,7 +30,8 @@ final class IqDispatcher {
     void add(Iq.Type type, String name, String namespace, Scope scope, IqHandler handler) {
         @Nullable IqHandler before = handlers.put(new Key(type, name, namespace, scope), handler);
         if (before != null) {
-            throw new IllegalStateException("two features have iq " + type + " " + name + " in " + namespace);
+            throw new IllegalStateException(
+                    "two features have registered a handler for iq " + type + " " + name + " in " + namespace);
         }
     }
 

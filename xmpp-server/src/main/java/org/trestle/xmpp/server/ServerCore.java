@@ -61,8 +61,8 @@ final class ServerCore {
     static final Duration TICK = Duration.ofSeconds(1);
 
     /** The stream error for connections that end because the node has lost its quorum. */
-    static final StreamError FENCED = StreamError.of(
-            StreamError.Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
+    static final StreamError FENCED =
+            StreamError.of(StreamError.Condition.SYSTEM_SHUTDOWN, "this node has lost quorum; connect to another node");
 
     /**
      * The dependencies of a server.

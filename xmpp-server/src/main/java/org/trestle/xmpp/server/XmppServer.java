@@ -195,7 +195,7 @@ public final class XmppServer {
                 : CompletableFuture.failedFuture(new IOException(
                         "cannot listen for " + peerKind + " on " + format(address) + ": "
                                 + Failures.cause(failed).getMessage()
-                                + "; stop what uses this port, or configure another one",
+                                + "; stop the program that uses this port, or configure another one",
                         Failures.cause(failed)));
     }
 

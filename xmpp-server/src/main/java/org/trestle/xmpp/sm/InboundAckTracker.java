@@ -175,7 +175,7 @@ public final class InboundAckTracker implements InboundCounter {
             barrierInProgress = false;
             if (host.isSuperseded()) {
                 return; // Commits may have failed without an error to the client, so the client must resend those
-                        // stanzas.
+                // stanzas.
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
             raiseCounts(withoutReplica ? count : replicatedCount, count);

@@ -91,7 +91,7 @@ public final class StanzaCodec {
     }
 
     public static void text(ByteBuf out, String text) {
-        // Java copies plain text in one operation, whereas the buffer would examine each character twice.
+        // getBytes copies ASCII text in one operation, whereas ByteBuf would examine each character twice.
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         number(out, bytes.length);
         out.writeBytes(bytes);

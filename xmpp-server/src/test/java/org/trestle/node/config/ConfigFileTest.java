@@ -119,8 +119,8 @@ final class ConfigFileTest {
             data = [SECRET] b                  | 3: the value joins a list or section with other text
             listen {~    client = 1            | 3: the { is never closed
             turn.users = ["SECRET"             | 3: the [ is never closed
-            turn.users = [~"a",,~"b"]          | 4: the list has a comma too many
-            listen..client = 1                 | 3: the name of the option has a dot too many
+            turn.users = [~"a",,~"b"]          | 4: the list has an extra comma
+            listen..client = 1                 | 3: the name of the option has an extra dot
             ; SECRET                           | 3: a comment must start with #
             [listen]                           | 3: a section is written as name
             data = \"""a~b~c\"""~lisen = 1     | 6: there is no option trestle.lisen

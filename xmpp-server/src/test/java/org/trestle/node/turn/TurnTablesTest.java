@@ -121,7 +121,7 @@ final class TurnTablesTest {
     void suppliedKeyIsAcceptedOnlyOnce() {
         SharedKey theirs = done(tables.rotate("a key of somebody else", NOW));
         assertEquals("a key of somebody else", theirs.secret());
-        assertTrue(refusal(tables.rotate("a key of somebody else", NOW)).contains("there already"));
+        assertTrue(refusal(tables.rotate("a key of somebody else", NOW)).contains("already exists"));
         assertFalse(theirs.toString().contains("somebody"));
         assertNotEquals(
                 done(tables.rotate(null, NOW)).secret(),

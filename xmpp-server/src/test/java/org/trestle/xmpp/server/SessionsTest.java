@@ -253,7 +253,7 @@ final class SessionsTest {
         assertEquals(StreamError.Condition.SYSTEM_SHUTDOWN, why(alice));
         StreamError error = bridge.ended();
         assertNotNull(error);
-        assertEquals("this node has lost its cluster; connect to another node", error.text());
+        assertEquals("this node has lost quorum; connect to another node", error.text());
         assertFalse(cluster.node(0).core.sessions().accepting());
         assertFalse(cluster.node(0).core.components().accepting());
         assertInstanceOf(

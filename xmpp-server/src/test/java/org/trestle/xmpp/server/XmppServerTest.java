@@ -231,7 +231,7 @@ final class XmppServerTest extends RealServers {
         try (Wire alice = Wire.client(clients(0), "alice", "a");
                 Wire bob = Wire.client(clients(1), "bob", "b")) {
             cluster.node(0).serve(false);
-            alice.until("<system-shutdown.*this node has lost its cluster; connect to another node");
+            alice.until("<system-shutdown.*this node has lost quorum; connect to another node");
             cluster.node(0).serve(true);
             servers.get(0).updatePorts().toCompletableFuture().get(90, TimeUnit.SECONDS);
             try (Wire again = Wire.client(clients(0), "alice", "a")) {

@@ -198,7 +198,7 @@ final class Dialogue {
                 carried()
                         .close(StreamError.of(
                                 StreamError.Condition.SYSTEM_SHUTDOWN,
-                                "this node has lost its cluster; connect to another node"));
+                                "this node has lost quorum; connect to another node"));
             case "move" -> carried().close(StreamError.seeOtherHost("node2.example.com", "this node is being drained"));
             case "disconnect" -> channel.close();
             default -> throw new IllegalArgumentException(what);

@@ -63,9 +63,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     public void nodeUp(NodeId node, String name, long epoch) {
         EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            own =
-                    run; // The node starts serving once it has applied this log entry; earlier entries are only being
-                         // replayed.
+            own = run; // The node starts serving once it has applied this log entry; earlier entries are only being
+            // replayed.
         }
         if (begun && cluster.serving()) {
             journal.accept(run);

@@ -135,7 +135,7 @@ public final class ExternalTurnServerStore {
         return tables.commit(Change.of().put(TABLE, relay.id(), row, expected).build())
                 .thenCompose(outcome -> outcome.applied()
                         ? CompletableFuture.completedFuture(relay)
-                        : failed(ErrorCategory.BUSY, "this was changed concurrently; try again"));
+                        : failed(ErrorCategory.BUSY, "the TURN server was changed concurrently; try again"));
     }
 
     /** Decodes a row and ignores fields that only a later version knows. */

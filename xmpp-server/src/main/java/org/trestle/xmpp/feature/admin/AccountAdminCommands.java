@@ -133,7 +133,7 @@ final class AccountAdminCommands {
                             + MAX_GUEST_LIFETIME.toDays() + " days from now");
         }
         if (site.accounts().exists(jid)) {
-            return AdHocStep.refused(StanzaError.of(Condition.CONFLICT, "the account exists already"));
+            return AdHocStep.refused(StanzaError.of(Condition.CONFLICT, "the account already exists"));
         }
         CompletionStage<Account> added = until == null
                 ? site.accounts().add(jid, password, false)

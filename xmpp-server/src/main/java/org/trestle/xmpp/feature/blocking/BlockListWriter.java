@@ -67,8 +67,8 @@ final class BlockListWriter {
         } else if (!list.fits() && list.jids().size() > old.jids().size()) {
             request.refuse(StanzaError.of(
                     Condition.POLICY_VIOLATION,
-                    "an account can block " + BlockList.MAX_JIDS + " addresses of " + BlockList.MAX_BYTES / 1024
-                            + " KiB together; unblock some first"));
+                    "an account can block at most " + BlockList.MAX_JIDS + " addresses, of at most "
+                            + BlockList.MAX_BYTES / 1024 + " KiB together; unblock some first"));
         } else {
             return sender.commit(tables, change(account, old, list)).thenCompose(outcome -> {
                 if (outcome.applied()) {

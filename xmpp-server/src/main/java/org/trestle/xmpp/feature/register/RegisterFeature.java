@@ -130,7 +130,10 @@ public final class RegisterFeature implements Feature {
             request.answer();
             site.accounts().del(account).whenComplete((gone, later) -> {
                 if (later != null) {
-                    LOG.debug("the deletion of account {} is left to its expiry: {}", account, later.getMessage());
+                    LOG.debug(
+                            "cannot delete account {} now; it will be deleted as an expired account: {}",
+                            account,
+                            later.getMessage());
                 }
             });
         });

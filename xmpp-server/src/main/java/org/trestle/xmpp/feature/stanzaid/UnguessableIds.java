@@ -49,7 +49,7 @@ final class UnguessableIds {
             sha256.update(secret.getBytes(StandardCharsets.UTF_8));
             System.arraycopy(Base64.getUrlEncoder().encode(sha256.digest(content)), 0, out, at, LENGTH);
         } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every Java runtime has SHA-256", impossible);
+            throw new IllegalStateException("this Java runtime lacks SHA-256", impossible);
         }
     }
 }

@@ -72,9 +72,8 @@ public final class FailoverBuffer implements Directory.Listener {
      */
     boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
         if (bus.hasPendingReturns()) {
-            bus
-                    .returnFramesNow(); // Stanzas that the bus returns as undelivered are older than this one, so they
-                                        // must be handled first.
+            bus.returnFramesNow(); // Stanzas that the bus returns as undelivered are older than this one, so they
+            // must be handled first.
         }
         boolean mustWait = to.waiting() || (missing && isIncoming.test(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
@@ -95,9 +94,8 @@ public final class FailoverBuffer implements Directory.Listener {
             return false;
         }
         if (buffered == null || !buffered.bySession.containsKey(to.session())) {
-            bus
-                    .returnFramesNow(); // Stanzas that the bus returns as undelivered are older than the buffered ones,
-                                        // so they must be handled first.
+            bus.returnFramesNow(); // Stanzas that the bus returns as undelivered are older than the buffered ones,
+            // so they must be handled first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
         SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());

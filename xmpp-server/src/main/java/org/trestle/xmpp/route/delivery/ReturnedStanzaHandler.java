@@ -116,7 +116,7 @@ public final class ReturnedStanzaHandler {
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
         if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
             return; // The recipient could not detect a duplicate, and the stanza has most probably arrived, so it is
-                    // not resent.
+            // not resent.
         }
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {

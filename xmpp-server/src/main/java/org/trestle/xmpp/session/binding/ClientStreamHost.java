@@ -142,8 +142,7 @@ public final class ClientStreamHost implements StreamHost {
         }
         if (!accepting()) {
             return CompletableFuture.completedFuture(binder.refused(StanzaError.of(
-                    StanzaError.Condition.RESOURCE_CONSTRAINT,
-                    "this node has no cluster now; connect to another node")));
+                    StanzaError.Condition.RESOURCE_CONSTRAINT, "this node has no quorum; connect to another node")));
         }
         return binder.bind(stream, account, resource);
     }

@@ -142,7 +142,7 @@ final class ResourceBinder {
         if (previous == null && directory.bindings(account).size() >= maxSessions) {
             claim.result.complete(refused(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT,
-                    "this account has " + maxSessions + " sessions, no more are allowed")));
+                    "this account has reached its limit of " + maxSessions + " sessions")));
             return;
         }
         if (previous == null && !cluster.tables().admits(Resource.STATE_SESSIONS, sessions.priorityOf(jid))) {

@@ -45,8 +45,7 @@ final class ComponentProtocol implements Protocol {
                     Condition.IMPROPER_ADDRESSING, "the stream header needs the component's domain in 'to'");
         }
         if (error == null && !host.accepting()) {
-            error = StreamError.of(
-                    Condition.SYSTEM_SHUTDOWN, "this node has lost its cluster; connect to another node");
+            error = StreamError.of(Condition.SYSTEM_SHUTDOWN, "this node has lost quorum; connect to another node");
         }
         if (error != null) {
             stream.close(error);

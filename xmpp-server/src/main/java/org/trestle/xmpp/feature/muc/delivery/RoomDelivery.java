@@ -152,7 +152,7 @@ final class RoomDelivery {
 
     @SuppressWarnings(
             "ReferenceEquality") // Comparing references is enough, because a room replaces its collection of occupants
-                                 // on each change.
+    // on each change.
     private Audience audience(Collection<Occupant> occupants) {
         Audience known = last;
         long changes = endpoints.modificationCount();

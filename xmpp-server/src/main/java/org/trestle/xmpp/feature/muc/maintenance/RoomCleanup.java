@@ -100,7 +100,7 @@ public final class RoomCleanup implements AutoCloseable {
         synchronized (lock) {
             addresses.addAll(
                     failed); // Another node may have removed the rooms whose cleanup failed here; the alarm must end in
-                             // that case too.
+            // that case too.
             enqueue(addresses, Duration.ZERO);
         }
     }

@@ -26,7 +26,7 @@ public final class OccupantPresenceCache {
     private static final int MAX_CACHED_PRESENCE_BYTES = 4 << 10;
 
     /**
-     * The cached presence by nickname. It counts against no memory budget, so the garbage collector may discard it when
+     * The cached presence by session. It counts against no memory budget, so the garbage collector may discard it when
      * memory is short.
      */
     private SoftReference<@Nullable Map<String, CachedPresence>> cache = new SoftReference<>(null);

@@ -81,9 +81,8 @@ final class RoomMessageHandler {
                     change,
                     live,
                     sender,
-                    sender
-                            .version()); // Rewriting the sender's row makes this change conflict with a concurrent
-                                         // change of the sender.
+                    sender.version()); // Rewriting the sender's row makes this change conflict with a concurrent
+            // change of the sender.
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();

@@ -84,7 +84,7 @@ final class RoomOwnerHandler {
         for (String owner : room.affiliations().keySet()) {
             if (rules.isRequired(Jid.of(
                     owner))) { // A user that the meeting requires stays an owner, regardless of the owner list in the
-                               // form.
+                // form.
                 now = now.with(owner, Affiliation.OWNER);
             }
         }

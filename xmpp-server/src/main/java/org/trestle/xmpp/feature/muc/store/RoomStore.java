@@ -274,7 +274,7 @@ public final class RoomStore {
     }
 
     public RoomLimits limits() {
-        return Objects.requireNonNull(limits, "the limits are set before any request arrives");
+        return Objects.requireNonNull(limits, "the room limits must be set before any request arrives");
     }
 
     public Collection<LiveRoom> all() {
@@ -364,9 +364,11 @@ public final class RoomStore {
      * length.
      */
     List<Row> history(LiveRoom live) {
-        Set<String> hidden = rejectedMessages
-                .keys(); // The hidden keys are read before the rows, because a key stops being hidden only after its
-                         // row is deleted.
+        Set<String> hidden =
+                rejectedMessages
+                        .keys(); // The hidden keys are read before the rows, because a key stops being hidden only
+                                 // after its
+        // row is deleted.
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;
