@@ -80,7 +80,10 @@ public final class ExporterSecrets implements KeyLogCallback {
         }
     }
 
-    /** A key log line consists of a label, the client random and the secret; the last two are hexadecimal. */
+    /**
+     * Stores the exporter secret from a line of the key log. A key log line consists of a label, the client random and
+     * the secret; the last two are hexadecimal.
+     */
     @Override
     public void handle(long connection, byte[] line) {
         if (line.length > LABEL.length() && line[0] == LABEL.charAt(0)) {

@@ -76,7 +76,10 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         return fits ? now.number() + SEPARATOR + name : null;
     }
 
-    /** TLS asks for "EC", or for "EC_RSA" if the issuer's key type matters. "RSASSA-PSS" must not match "RSA". */
+    /**
+     * Returns whether a key's algorithm is the one that TLS asks for. TLS asks for "EC", or for "EC_RSA" if the
+     * issuer's key type matters. "RSASSA-PSS" must not match "RSA".
+     */
     private static boolean fits(String keyType, String algorithm) {
         return keyType.equals(algorithm) || keyType.startsWith(algorithm + "_");
     }

@@ -39,6 +39,8 @@ public final class ServerTrust extends X509ExtendedTrustManager {
     }
 
     /**
+     * Creates a client TLS context that trusts the given certificates.
+     *
      * @param pem the certificates to trust, or null for the system's trust store
      * @param remedy tells the operator how to make a server trusted
      */

@@ -84,7 +84,7 @@ public final class TlsExporter {
         return expanded(hash, derived, "exporter", nothing, OCTETS);
     }
 
-    /** HKDF-Expand-Label (RFC 8446 7.1). */
+    /** Computes HKDF-Expand-Label (RFC 8446 7.1). */
     private static byte[] expanded(ExtendedDigest hash, byte[] secret, String label, byte[] context, int octets) {
         byte[] name = ("tls13 " + label).getBytes(StandardCharsets.US_ASCII);
         ByteBuffer info = ByteBuffer.allocate(4 + name.length + context.length);

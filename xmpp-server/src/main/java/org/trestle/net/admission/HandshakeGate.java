@@ -106,7 +106,7 @@ public final class HandshakeGate {
                 new SimpleMeterRegistry());
     }
 
-    /** The connections of this node that have no session yet. */
+    /** Returns the connections of this node that have no session yet. */
     public PendingConnections pending() {
         return pending;
     }

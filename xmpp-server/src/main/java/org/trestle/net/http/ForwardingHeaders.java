@@ -115,7 +115,10 @@ final class ForwardingHeaders {
         return common == null || (standardFirst && standard != null) ? standard : common;
     }
 
-    /** Many proxies replace a header instead of appending to it, so a list can be shorter than the chain of proxies. */
+    /**
+     * Returns the header entry for a hop. Many proxies replace a header instead of appending to it, so a list can be
+     * shorter than the chain of proxies.
+     */
     private static @Nullable String at(List<String> entries, int hop) {
         return entries.isEmpty() ? null : entries.get(Math.min(hop, entries.size() - 1));
     }

@@ -88,7 +88,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         return gate;
     }
 
-    /** After a refusal, input is read and discarded. */
+    /** Returns whether the connection is ready for more input. After a refusal, input is read and discarded. */
     private boolean wantsInput() {
         return closing != null || (answering == null && !writing && !authorizing && waiting.isEmpty());
     }

@@ -16,8 +16,9 @@ record HttpPeer(ConnectionPeer peer, boolean encrypted, HttpProxies proxies, Adm
     }
 
     /**
-     * A proxy uses one connection for many clients, so the connection counts against a client only during that client's request.
-     * Returns false if the client is at its limit.
+     * Counts the connection against the client of a new request. A proxy uses one connection for many clients, so the
+     * connection counts against a client only during that client's request. Returns false if the client is at its
+     * limit.
      */
     boolean beginRequest(ConnectionPeer client) {
         return client.path() != ConnectionPeer.Path.PROXY || ticket.chargeTo(client);

@@ -56,6 +56,8 @@ public final class HttpProxies {
     }
 
     /**
+     * Determines the client of a request and the URL that it used.
+     *
      * @param author the peer of the connection
      * @param encrypted whether the author uses TLS
      * @param host the validated Host header

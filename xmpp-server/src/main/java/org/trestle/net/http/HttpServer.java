@@ -111,7 +111,7 @@ public final class HttpServer implements PortService {
         return false;
     }
 
-    /** An HTTP request begins with a method in upper case (RFC 9112 3.1). */
+    /** Returns whether the bytes begin like an HTTP request, with a method in upper case (RFC 9112 3.1). */
     @Override
     public Boolean recognizes(ByteBuf bytes) {
         int first = bytes.getUnsignedByte(bytes.readerIndex());

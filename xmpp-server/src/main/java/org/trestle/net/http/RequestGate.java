@@ -43,7 +43,10 @@ final class RequestGate extends ChannelDuplexHandler {
         feed();
     }
 
-    /** The decoder asks for more input whenever it has produced no message, which would defeat the backpressure. */
+    /**
+     * Intercepts the decoder's read requests. The decoder asks for more input whenever it has produced no message,
+     * which would defeat the backpressure.
+     */
     @Override
     public void read(ChannelHandlerContext here) {
         if (!paused) {

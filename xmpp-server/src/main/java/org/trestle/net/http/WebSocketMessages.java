@@ -74,7 +74,7 @@ public final class WebSocketMessages extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** While a pong waits for the socket, only the most recent ping is remembered (RFC 6455 5.5.3). */
+    /** Answers a ping. While a pong waits for the socket, only the most recent ping is remembered (RFC 6455 5.5.3). */
     private void pong(ChannelHandlerContext context) {
         byte[] payload = nextPong;
         if (pongInFlight || payload == null) {

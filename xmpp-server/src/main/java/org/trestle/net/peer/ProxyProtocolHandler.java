@@ -69,7 +69,10 @@ public final class ProxyProtocolHandler extends ByteToMessageDecoder {
         }
     }
 
-    /** A proxy's connection has no other handler yet, and TCP health checks commonly end with a reset. */
+    /**
+     * Handles an inbound error. A proxy's connection has no other handler yet, and TCP health checks commonly end with
+     * a reset.
+     */
     @Override
     @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {

@@ -146,7 +146,10 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
     }
 
-    /** Reading is suspended until the service is ready, so little input is buffered here. */
+    /**
+     * Passes the connection to a service. Reading is suspended until the service is ready, so little input is buffered
+     * here.
+     */
     private void handOver(ChannelHandlerContext ctx, PortService service) {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();

@@ -133,7 +133,7 @@ final class RenewalSchedule {
         }
     }
 
-    /** The upper bound prevails if the bounds conflict. */
+    /** Limits a time to a range. The upper bound prevails if the bounds conflict. */
     private static Instant clamp(Instant time, Instant earliest, Instant latest) {
         return Collections.min(List.of(Collections.max(List.of(time, earliest)), latest));
     }

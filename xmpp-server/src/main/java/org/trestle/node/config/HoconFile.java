@@ -142,7 +142,10 @@ final class HoconFile {
                     from.resolveSibling(name.replaceFirst("^file:", "")).toFile());
         }
 
-        /** A name without a known extension stands for the files with each of them, as HOCON specifies. */
+        /**
+         * Reads an included file. A name without a known extension stands for the files with each of them, as HOCON
+         * specifies.
+         */
         @Override
         public ConfigObject includeFile(ConfigIncludeContext context, File file) {
             if (depth >= MAX_INCLUDE_DEPTH) {

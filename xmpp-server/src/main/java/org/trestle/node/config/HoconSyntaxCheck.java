@@ -49,7 +49,11 @@ final class HoconSyntaxCheck {
         this.text = text;
     }
 
-    /** @param text has only line feeds as line ends, and no NUL */
+    /**
+     * Returns the first syntax error in the text, or null if there is none.
+     *
+     * @param text has only line feeds as line ends, and no NUL
+     */
     static @Nullable Mistake firstMistake(String text) {
         try {
             new HoconSyntaxCheck(text).file();
@@ -72,7 +76,11 @@ final class HoconSyntaxCheck {
         }
     }
 
-    /** @param open the position of the section's {, or -1 at the top level */
+    /**
+     * Checks the options of a section.
+     *
+     * @param open the position of the section's {, or -1 at the top level
+     */
     private void section(int open) throws Mistake {
         for (skipLines(); peek() != '}'; skipLines()) {
             if (peek() == END) {
@@ -144,6 +152,8 @@ final class HoconSyntaxCheck {
     }
 
     /**
+     * Checks one value.
+     *
      * @param option the position of the option's name
      * @param list the position of the [ if the value is an item of a list, and otherwise -1
      */

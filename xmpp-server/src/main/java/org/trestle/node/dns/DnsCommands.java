@@ -44,7 +44,11 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 public final class DnsCommands implements Capability {
     private static final String DOMAIN_AND_SERVER = "<domain> <server-ip>";
 
-    /** @param machine the host's resolvers, which are used where no forward zone applies */
+    /**
+     * The DNS settings of this node, for display.
+     *
+     * @param machine the host's resolvers, which are used where no forward zone applies
+     */
     private record DnsSettings(DnsState state, List<String> machine) {}
 
     private static final Fields<DnsSettings> SETTINGS = Fields.<DnsSettings>of()

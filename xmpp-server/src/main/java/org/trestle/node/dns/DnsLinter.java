@@ -50,6 +50,8 @@ final class DnsLinter {
     }
 
     /**
+     * Returns the problems that a survey reveals.
+     *
      * @param lines the records that should be published
      * @param nodes the addresses of each node
      */

@@ -20,13 +20,21 @@ import org.xbill.DNS.Type;
  */
 public record SrvTargets(String description, List<Target> all, boolean answered) {
 
-    /** @param addresses empty if the host has no address */
+    /**
+     * One target of an SRV record.
+     *
+     * @param addresses empty if the host has no address
+     */
     public record Target(String host, int port, List<InetAddress> addresses) {}
 
     private static final Comparator<SRVRecord> BY_NAME =
             Comparator.comparing(SRVRecord::getPriority).thenComparing(SRVRecord::getTarget);
 
-    /** @param service an SRV name such as {@code _xmpp-component._tcp.example.com}; the returned stage never fails */
+    /**
+     * Resolves the targets of a service.
+     *
+     * @param service an SRV name such as {@code _xmpp-component._tcp.example.com}; the returned stage never fails
+     */
     public static CompletionStage<SrvTargets> of(DnsResolver resolver, String service) {
         Name name = DnsReply.name(service);
         return first(resolver, name, Type.SRV).thenCompose(result -> {

@@ -49,7 +49,7 @@ record NodeReport(
                 && calls.isEmpty();
     }
 
-    /** A one-line summary of what the drain is waiting for. */
+    /** Returns a one-line summary of what the drain is waiting for. */
     String summary() {
         return "client sessions: " + streams.sessions() + ", call bridge connections: " + streams.components()
                 + ", relayed calls: " + calls.size()

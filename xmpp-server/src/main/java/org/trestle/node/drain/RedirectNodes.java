@@ -18,6 +18,8 @@ import org.trestle.xmpp.server.RedirectTargets;
 record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTargets {
 
     /**
+     * The addresses of a node that accepts connections.
+     *
      * @param client the node's own address, with its advertised client port
      * @param sharedPort 0 if the node has none
      */
@@ -38,7 +40,10 @@ record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTarg
                 : preferred;
     }
 
-    /** A component that has connected directly from an internal network is sent to the nodes' own addresses. */
+    /**
+     * Returns the redirect addresses for a component. A component that has connected directly from an internal network
+     * is sent to the nodes' own addresses.
+     */
     @Override
     public List<String> forComponent(ConnectionPeer component) {
         boolean inside = component.path() == ConnectionPeer.Path.DIRECT && AddressScope.isInside(component);
@@ -50,7 +55,10 @@ record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTarg
         return own.isEmpty() ? publicAddresses(component, Target::componentPort) : own;
     }
 
-    /** The client of a load balancer keeps the port that it used there, which the PROXY header reports. */
+    /**
+     * Returns the public names of the nodes with their ports. The client of a load balancer keeps the port that it used
+     * there, which the PROXY header reports.
+     */
     private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port) {
         boolean balanced =
                 peer.path() != ConnectionPeer.Path.DIRECT && peer.server().getPort() != 0;

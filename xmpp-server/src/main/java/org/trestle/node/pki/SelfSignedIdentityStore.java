@@ -36,6 +36,8 @@ public final class SelfSignedIdentityStore {
     }
 
     /**
+     * Returns the self-signed identity for these names.
+     *
      * @param more additional names for a new certificate; an existing one may lack them, because some clients pin its
      *     fingerprint
      */

@@ -67,7 +67,10 @@ final class OperatorFileWriter {
         return name.concat(" cannot be written: ").concat(String.valueOf(why.getMessage()));
     }
 
-    /** A failure is reported by {@link #finish}, because the node does not wait for a response to each part. */
+    /**
+     * Appends content to the file. A failure is reported by {@link #finish}, because the node does not wait for a
+     * response to each part.
+     */
     void write(ByteBuffer part) {
         try {
             while (part.hasRemaining() && failure == null) {

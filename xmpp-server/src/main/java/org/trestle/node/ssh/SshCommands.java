@@ -35,7 +35,11 @@ public final class SshCommands implements Capability {
             .with("Key of this node", "fingerprint", Schema.TEXT, SshStatus::fingerprint)
             .with("Accounts", "accounts", Schema.list(Schema.TEXT), SshStatus::names);
 
-    /** @param line the key in {@code authorized_keys} format */
+    /**
+     * An SSH public key, for display.
+     *
+     * @param line the key in {@code authorized_keys} format
+     */
     private record Key(String fingerprint, String kind, String comment, String line) {}
 
     private static final Fields<Key> KEY = Fields.<Key>of()

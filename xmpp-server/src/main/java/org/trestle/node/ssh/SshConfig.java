@@ -3,7 +3,11 @@ package org.trestle.node.ssh;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
 
-/** @param port the SSH port, or 0 if SSH is disabled */
+/**
+ * The SSH options.
+ *
+ * @param port the SSH port, or 0 if SSH is disabled
+ */
 public record SshConfig(int port) {
     public static SshConfig read(Options options) throws ConfigurationException {
         return new SshConfig(options.portOr("trestle.listen.ssh", 0));

@@ -27,7 +27,11 @@ import org.trestle.node.shell.ConsoleException;
 /** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
 public final class SyslogCommands implements Capability {
 
-    /** @param sender null while forwarding is disabled */
+    /**
+     * A syslog server and the state of its sender.
+     *
+     * @param sender null while forwarding is disabled
+     */
     private record ServerStatus(Server server, @Nullable SyslogSender sender) {
         private @Nullable String failure() {
             return sender == null ? null : sender.failure();

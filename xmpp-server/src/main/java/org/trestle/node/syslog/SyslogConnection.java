@@ -68,7 +68,9 @@ interface SyslogConnection extends Closeable {
             socket.connect(target); // Only a connected socket reports ICMP errors.
         }
 
-        /** After the first datagram, waits briefly for an ICMP error that shows that the port is closed. */
+        /**
+         * Sends a line. After the first datagram, waits briefly for an ICMP error that shows that the port is closed.
+         */
         @Override
         public void send(byte[] line) throws IOException {
             socket.send(new DatagramPacket(line, line.length));

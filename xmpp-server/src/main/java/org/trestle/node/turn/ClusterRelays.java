@@ -119,7 +119,11 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         });
     }
 
-    /** @param mine supplies the current announcement of this node's relay, or null while it is not running */
+    /**
+     * Starts tracking the relays.
+     *
+     * @param mine supplies the current announcement of this node's relay, or null while it is not running
+     */
     void begin(Supplier<@Nullable RelayAnnouncement> mine) {
         own = mine;
         poll();

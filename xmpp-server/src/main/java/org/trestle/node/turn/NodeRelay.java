@@ -187,7 +187,10 @@ public final class NodeRelay {
         }
     }
 
-    /** Each event loop reads the current values itself, so the order of concurrent calls does not matter. */
+    /**
+     * Applies the current direct routes on every event loop. Each event loop reads the current values itself, so the
+     * order of concurrent calls does not matter.
+     */
     private CompletionStage<Void> applyRoutes() {
         return server.onEachRelay(relay -> {
             List<DirectRoute> routes = new ArrayList<>(DirectRoutePlanner.own(plan()));

@@ -17,7 +17,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
     private final WebSocket socket;
 
     /**
-     * The WebSocket message limit exceeds the element limit, so that an oversized element gets a stream error.
+     * Creates the route. The WebSocket message limit exceeds the element limit, so that an oversized element gets a
+     * stream error.
      *
      * @param streams supplies null while the XMPP service is not running
      * @param unauthenticated the maximum element size before authentication, in bytes

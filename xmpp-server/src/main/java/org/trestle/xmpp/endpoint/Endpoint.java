@@ -397,7 +397,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         }
     }
 
-    /** Called about once a second, with or without a stream. */
+    /** Performs the periodic work of the subclass. Called about once a second, with or without a stream. */
     protected void onTick() {}
 
     /** Returns whether the endpoint has a stream. Thread-safe. */

@@ -73,7 +73,7 @@ public interface FeatureContext {
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
     boolean isReserved(String domain);
 
-    /** See {@link StreamFeatures#needsShortResumption}. */
+    /** Limits the resumption timeout of these accounts; see {@link StreamFeatures#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
 
     /** Registers stanzas to send to each client before its resource binding result. Runs on the client's event loop. */

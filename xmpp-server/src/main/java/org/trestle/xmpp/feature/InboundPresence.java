@@ -10,7 +10,8 @@ import org.trestle.xmpp.stanza.Presence;
 public interface InboundPresence {
 
     /**
-     * Runs on an event loop of the sender's or the recipient's node, and must not block.
+     * Handles a subscription stanza or a probe. Runs on an event loop of the sender's or the recipient's node, and must
+     * not block.
      *
      * @param account may not exist
      * @return false if the presence should be delivered unchanged to the account's available resources

@@ -10,7 +10,8 @@ import org.trestle.xmpp.stanza.Message;
 public interface UndeliverableMessageHandler {
 
     /**
-     * Runs on an event loop of the sender's node, or of the node that last had the recipient, and must not block.
+     * Handles a message that no resource can receive. Runs on an event loop of the sender's node, or of the node that
+     * last had the recipient, and must not block.
      *
      * @param account may not exist
      * @return true if the message was consumed; false to try the next handler. After the last handler, the sender gets

@@ -14,7 +14,11 @@ public final class BareJid implements Jid {
         this.text = local + '@' + domain;
     }
 
-    /** @throws IllegalArgumentException if the text is not a JID of this form */
+    /**
+     * Parses a bare JID.
+     *
+     * @throws IllegalArgumentException if the text is not a JID of this form
+     */
     public static BareJid of(String text) {
         if (Jid.of(text) instanceof BareJid bare) {
             return bare;

@@ -14,7 +14,11 @@ public final class DomainJid implements Jid {
         this.text = resource == null ? domain : domain + '/' + resource;
     }
 
-    /** @throws IllegalArgumentException if the text is not a JID of this form */
+    /**
+     * Parses a JID without a localpart.
+     *
+     * @throws IllegalArgumentException if the text is not a JID of this form
+     */
     public static DomainJid of(String text) {
         if (Jid.of(text) instanceof DomainJid domain) {
             return domain;

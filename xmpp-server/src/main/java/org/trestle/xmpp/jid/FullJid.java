@@ -16,7 +16,11 @@ public final class FullJid implements Jid {
         this.text = bareJid.toString() + '/' + resource;
     }
 
-    /** @throws IllegalArgumentException if the text is not a JID of this form */
+    /**
+     * Parses a full JID.
+     *
+     * @throws IllegalArgumentException if the text is not a JID of this form
+     */
     public static FullJid of(String text) {
         if (Jid.of(text) instanceof FullJid full) {
             return full;

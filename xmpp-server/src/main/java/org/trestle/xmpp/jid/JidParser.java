@@ -136,7 +136,10 @@ final class JidParser {
         }
     }
 
-    /** The underscore is not valid in host names, but it is accepted because existing domains use it. */
+    /**
+     * Returns whether an ASCII character is allowed in a domain label. The underscore is not valid in host names, but
+     * it is accepted because existing domains use it.
+     */
     private static boolean isLetterOfAHostName(char c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')

@@ -26,7 +26,7 @@ final class HandoverCache {
     private final Map<String, Integer> fetchedOldestFirst = new LinkedHashMap<>();
     private long fetchedBytes;
 
-    /** {@code maxFetchedBytes} limits the state that is kept only in case a request is repeated. */
+    /** Creates the cache. {@code maxFetchedBytes} limits the state that is kept only in case a request is repeated. */
     HandoverCache(Timers timers, Duration lifetime, long maxFetchedBytes) {
         this.timers = timers;
         this.lifetime = lifetime;

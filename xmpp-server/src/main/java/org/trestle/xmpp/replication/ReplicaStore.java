@@ -109,7 +109,7 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
     }
 
-    /** Called on the thread that applies the log. */
+    /** Adds a room stanza to the replica of a session. Called on the thread that applies the log. */
     @Override
     @SuppressWarnings("ReferenceEquality") // Two payloads share their memory only if they are the same object.
     public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {

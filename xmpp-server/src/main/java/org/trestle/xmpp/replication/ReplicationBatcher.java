@@ -93,7 +93,10 @@ final class ReplicationBatcher {
         }
     }
 
-    /** See {@link SessionReplicator#whenReplicated}. */
+    /**
+     * Runs {@code task} when the standby has acknowledged the records so far; see
+     * {@link SessionReplicator#whenReplicated}.
+     */
     void whenReplicated(Runnable task) {
         if (standby.get() == null) {
             unconfirmed.confirm(unconfirmed.count());

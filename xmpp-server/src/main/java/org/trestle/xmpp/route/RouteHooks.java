@@ -81,7 +81,11 @@ public final class RouteHooks {
                 };
     }
 
-    /** @throws IllegalStateException if another feature has already set this hook */
+    /**
+     * Sets the hook that assigns stanza IDs.
+     *
+     * @throws IllegalStateException if another feature has already set this hook
+     */
     public void stamp(Stamper hook) {
         requireUnset(stamp);
         stamp = hook;

@@ -206,7 +206,11 @@ public final class Router implements StanzaRouter {
         return to instanceof BareJid bare ? bare : null;
     }
 
-    /** @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it */
+    /**
+     * Routes a stanza according to its recipient's address.
+     *
+     * @param excludedEndpoint an endpoint that was found to be closed, although the directory may still list it
+     */
     private void dispatch(Envelope envelope, @Nullable String excludedEndpoint) {
         Jid to = envelope.recipient();
         dispatch(domainClassifier.of(to.domain()), to, envelope, excludedEndpoint);
@@ -306,7 +310,7 @@ public final class Router implements StanzaRouter {
         return presenceTracker.hasPresenceOf(audience, from);
     }
 
-    /** Called about once a second. */
+    /** Performs the router's periodic work. Called about once a second. */
     public void tick() {
         presenceTracker.verifySenders();
         components.tick();

@@ -40,7 +40,7 @@ public final class DeletedNameCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** {@code executor} reads all rooms and rosters, so it must not be an event loop. */
+    /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
     public DeletedNameCleanup(Cluster cluster, Timers timers, Executor executor, MeterRegistry registry) {
         this.cluster = cluster;
         this.timers = timers;

@@ -48,7 +48,7 @@ public final class Features {
 
     private Features() {}
 
-    /** All features, in the order in which they are installed. */
+    /** Returns all features, in the order in which they are installed. */
     public static List<Feature> all() {
         MucFeature rooms = new MucFeature();
         return List.of(

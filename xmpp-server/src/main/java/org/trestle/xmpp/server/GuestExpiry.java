@@ -51,7 +51,7 @@ final class GuestExpiry implements AutoCloseable {
                 Gauge.builder("xmpp.guests", guests, ExpiringAccounts::size).register(registry);
     }
 
-    /** Called about once a second. It checks only the guest that expires next. */
+    /** Deletes the guest that expires next if its time has come. Called about once a second. */
     void tick() {
         removeExpired();
         if (timers.nanos() - sweptAtNanos >= SWEEP_INTERVAL.toNanos()) {

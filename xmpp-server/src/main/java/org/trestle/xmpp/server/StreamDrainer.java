@@ -100,7 +100,7 @@ final class StreamDrainer {
         return acceptsComponents;
     }
 
-    /** The listener must not block. */
+    /** Sets the listener that is called when this node starts or stops accepting connections. It must not block. */
     void onAcceptingChanged(Runnable listener) {
         onAcceptingChanged = listener;
     }
@@ -179,8 +179,8 @@ final class StreamDrainer {
     }
 
     /**
-     * Refusing connections makes proxies and clients try the next node. If {@code xmpp drain} leaves no node to try, new
-     * clients are accepted and redirected to its host.
+     * Decides whether this node accepts new connections. Refusing connections makes proxies and clients try the next
+     * node. If {@code xmpp drain} leaves no node to try, new clients are accepted and redirected to its host.
      */
     private void updateAccepting() {
         boolean components = otherNodes == null && shutdown == null;
@@ -227,7 +227,10 @@ final class StreamDrainer {
         }
     }
 
-    /** A resumable session ends only if the operator has named a host and no other node can continue it. */
+    /**
+     * Returns whether the session may be ended with a redirection. A resumable session ends only if the operator has
+     * named a host and no other node can continue it.
+     */
     private boolean mayRedirect(ClientSession session, StreamRedirector redirector) {
         if (session.isResumable()) {
             return sessions.redirectHost() != null;

@@ -64,7 +64,7 @@ public final class SessionAttribute<T> {
         return entry == null ? defaultValue : fromEntry.apply(entry);
     }
 
-    /** Returns null for the default value, which is not stored. */
+    /** Encodes a value. Returns null for the default value, which is not stored. */
     @Nullable
     String encode(T value) {
         return value.equals(defaultValue) ? null : toEntry.apply(value);

@@ -38,7 +38,10 @@ public final class UnacknowledgedQueue {
     private long bytes;
     private int acknowledged;
 
-    /** {@code retain} and {@code release} account for the memory of each stanza that enters or leaves the queue. */
+    /**
+     * Creates an empty queue. {@code retain} and {@code release} account for the memory of each stanza that enters or
+     * leaves the queue.
+     */
     UnacknowledgedQueue(Consumer<Stanza> retain, Consumer<Stanza> release) {
         this.retain = retain;
         this.release = release;

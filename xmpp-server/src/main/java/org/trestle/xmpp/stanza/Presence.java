@@ -28,7 +28,7 @@ public record Presence(
 
         private final String text = name().toLowerCase(Locale.ROOT);
 
-        /** Returns null for an unknown type. */
+        /** Parses the {@code type} attribute. Returns null for an unknown type. */
         static @Nullable Type of(@Nullable String text) {
             if (text == null) {
                 return AVAILABLE;

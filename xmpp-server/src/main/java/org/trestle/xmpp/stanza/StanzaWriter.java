@@ -97,13 +97,19 @@ final class StanzaWriter {
         return element.build();
     }
 
-    /** An error has the ID of its request, so it has none if the request had none (RFC 6120 8.1.3). */
+    /**
+     * Returns the ID to write. An error has the ID of its request, so it has none if the request had none (RFC 6120
+     * 8.1.3).
+     */
     private static @Nullable String id(Stanza stanza) {
         String id = stanza.id();
         return id == null || id.isEmpty() ? null : id;
     }
 
-    /** The encoding of a full JID is cached, because the addresses of sessions and occupants are written repeatedly. */
+    /**
+     * Writes an address attribute. The encoding of a full JID is cached, because the addresses of sessions and
+     * occupants are written repeatedly.
+     */
     private static void address(XmlBytes xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
         if (jid instanceof FullJid full) {
             xml.raw(out, name);

@@ -34,7 +34,10 @@ final class TagScanner {
         return true;
     }
 
-    /** XMPP has no comments or declarations, so {@code <!} always starts a CDATA section. */
+    /**
+     * Returns the end of a CDATA section. XMPP has no comments or declarations, so {@code <!} always starts a CDATA
+     * section.
+     */
     private int endOfCdata(int from) {
         int at = from;
         while (xml[at] != ']' || xml[at + 1] != ']' || xml[at + 2] != '>') {
@@ -88,7 +91,7 @@ final class TagScanner {
         return position;
     }
 
-    /** An attribute value may contain {@code >}. */
+    /** Advances to the end of the tag. An attribute value may contain {@code >}. */
     private void skipTag() {
         byte quote = 0;
         for (; quote != 0 || xml[position] != '>'; position++) {

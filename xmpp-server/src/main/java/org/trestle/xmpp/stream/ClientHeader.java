@@ -63,7 +63,10 @@ public record ClientHeader(
         return null;
     }
 
-    /** A higher version is answered with 1.0, and a missing version means one before 1.0 (RFC 6120 4.7.5). */
+    /**
+     * Returns whether the client supports XMPP 1.0. A higher version is answered with 1.0, and a missing version means
+     * one before 1.0 (RFC 6120 4.7.5).
+     */
     private static boolean isVersion1(@Nullable String version) {
         if (version == null) {
             return false;

@@ -36,7 +36,7 @@ final class EarlyStanzas {
         }
     }
 
-    /** Returns false when the limit is exceeded. */
+    /** Queues a stanza. Returns false if the limit is exceeded. */
     boolean add(Stanza stanza) {
         waiting.add(stanza);
         resize(bytes + stanza.footprint());

@@ -467,8 +467,8 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * A stream error from the peer ends the stream in both directions, and is not answered with another error (RFC 6120
-     * 4.9.1.1).
+     * Handles a stream error. A stream error from the peer ends the stream in both directions, and is not answered with
+     * another error (RFC 6120 4.9.1.1).
      */
     private void handlePeerError(Token.Child child) {
         LOG.debug("stream error received: peer={} error={}", peer(), child.element());
@@ -482,7 +482,11 @@ public final class StreamCore implements XmppStream {
                 "not authenticated within " + limits.authentication().toSeconds() + " seconds"));
     }
 
-    /** @param broken whether the connection was lost before either side closed the stream */
+    /**
+     * Notifies the listener that the stream has ended.
+     *
+     * @param broken whether the connection was lost before either side closed the stream
+     */
     private void notifyEnded(boolean broken) {
         output.early().clear();
         protocol.streamEnded();

@@ -33,16 +33,19 @@ public interface StreamTransport {
 
     void send(Stanza stanza);
 
-    /** See {@link XmppStream#watch}. */
+    /** Reports socket writes to this listener; see {@link XmppStream#watch}. */
     default void watch(WriteListener watch) {}
 
-    /** See {@link XmppStream#watchBuffers}. Only called while the connection is open. */
+    /**
+     * Reports the memory of the buffers to this listener; see {@link XmppStream#watchBuffers}. Only called while the
+     * connection is open.
+     */
     void watchBuffers(BufferListener watch);
 
     /** Sends a keepalive, so that a dead connection is detected. */
     void keepAlive();
 
-    /** See {@link XmppStream#flush}. */
+    /** Flushes the output immediately; see {@link XmppStream#flush}. */
     default void flush() {}
 
     /**

@@ -16,7 +16,11 @@ public record WebQuery(String room, String prefix, String token, String previous
     /** The value for a client that does not use HTTP. */
     public static final WebQuery NONE = new WebQuery("", "", "", "");
 
-    /** @param parameters returns the value of a parameter, or null */
+    /**
+     * Reads the known parameters of a URL.
+     *
+     * @param parameters returns the value of a parameter, or null
+     */
     public static WebQuery of(Function<String, @Nullable String> parameters) {
         return new WebQuery(
                 text(parameters.apply("room")),

@@ -154,7 +154,10 @@ final class PrefixTracker {
         }
     }
 
-    /** Two prefixes may be bound to the same namespace, in which case the local names must differ. */
+    /**
+     * Rejects duplicate attributes. Two prefixes may be bound to the same namespace, in which case the local names must
+     * differ.
+     */
     private void requireDifferent(RawTag tag, byte[] in, int base) {
         Set<Attribute> names = new HashSet<>();
         for (int i = 0; i < tag.attributes; i++) {

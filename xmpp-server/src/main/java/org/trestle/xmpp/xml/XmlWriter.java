@@ -41,8 +41,8 @@ public final class XmlWriter {
     }
 
     /**
-     * The XML namespace is never declared. Its elements use the prefix {@code xml}, and their children keep the outer
-     * default namespace.
+     * Writes an element. The XML namespace is never declared. Its elements use the prefix {@code xml}, and their
+     * children keep the outer default namespace.
      */
     private static void write(StringBuilder out, Element element, String outer) {
         boolean ofXml = element.namespace().equals(Namespaces.XML);
@@ -71,8 +71,8 @@ public final class XmlWriter {
     }
 
     /**
-     * Namespaced attributes get the generated prefixes {@code ns1}, {@code ns2} and so on, except for the prefix
-     * {@code xml}.
+     * Writes the attributes. Namespaced attributes get the generated prefixes {@code ns1}, {@code ns2} and so on,
+     * except for the prefix {@code xml}.
      */
     private static void writeAttributes(StringBuilder out, Element element) {
         Map<String, String> prefixes = new LinkedHashMap<>();

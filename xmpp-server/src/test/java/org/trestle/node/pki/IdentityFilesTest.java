@@ -105,7 +105,7 @@ final class IdentityFilesTest {
                 "it is for *.example.com, not for example.com", root, new CertificateSpec("CN=a", "*.example.com"));
         assertObjects("it names no host", root, new CertificateSpec("CN=example.com"));
         assertObjects(
-                "does not allow server authentication",
+                "its extended key usage does not allow server authentication",
                 root,
                 new CertificateSpec("CN=a", "example.com").onlyFor(KeyPurposeId.id_kp_clientAuth));
         for (String few : List.of("Ed25519", "Ed448", "RSASSA-PSS")) {

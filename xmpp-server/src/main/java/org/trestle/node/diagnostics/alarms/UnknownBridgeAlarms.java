@@ -39,6 +39,8 @@ final class UnknownBridgeAlarms {
     }
 
     /**
+     * Returns an alarm for each unknown component that has been refused repeatedly.
+     *
      * @param refusals the component refusals that last occurred after {@code since}
      * @param since the start of the observation window
      */

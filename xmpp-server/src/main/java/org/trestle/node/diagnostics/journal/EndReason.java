@@ -50,7 +50,7 @@ enum EndReason {
                 .orElse(SILENT);
     }
 
-    /** Returns null for an empty identifier and for one that this version does not know. */
+    /** Parses an identifier. Returns null if it is empty or this version does not know it. */
     static @Nullable EndReason read(String id) {
         return Stream.of(values())
                 .filter(reason -> reason.id().equals(id))

@@ -20,7 +20,10 @@ public record BridgeLocations(Cluster cluster, CallBridges callBridges, SharedSe
      */
     record Location(String callBridge, String jid, List<String> nodes) {}
 
-    /** A call bridge that is not connected is listed under the primary domain. */
+    /**
+     * Returns the nodes to which each call bridge is connected. A call bridge that is not connected is listed under the
+     * primary domain.
+     */
     List<Location> locations() {
         List<Location> locations = new ArrayList<>();
         List<String> domains = settings.domainNames();

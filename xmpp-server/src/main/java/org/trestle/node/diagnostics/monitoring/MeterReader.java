@@ -48,7 +48,11 @@ public record MeterReader(MeterRegistry registry) {
         return sum(registry.find("xmpp.sessions.guests"));
     }
 
-    /** @param transport {@code udp}, {@code tcp}, {@code tls} or {@code dtls} */
+    /**
+     * Returns the number of TURN allocations over one transport.
+     *
+     * @param transport {@code udp}, {@code tcp}, {@code tls} or {@code dtls}
+     */
     long relayed(String transport) {
         return sum(registry.find("turn.allocations").tag("transport", transport));
     }

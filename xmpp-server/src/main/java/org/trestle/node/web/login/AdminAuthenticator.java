@@ -82,7 +82,11 @@ public final class AdminAuthenticator {
         return authorize(request, needed, "log in as an administrator", then);
     }
 
-    /** @param missingCredentialsMessage the error message for a request without credentials */
+    /**
+     * Authorizes a request, with a custom message for missing credentials.
+     *
+     * @param missingCredentialsMessage the error message for a request without credentials
+     */
     public CompletionStage<HttpAnswer> authorize(
             HttpRequest request,
             ConsoleCommand.Permission needed,

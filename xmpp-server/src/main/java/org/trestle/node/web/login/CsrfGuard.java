@@ -16,7 +16,11 @@ final class CsrfGuard {
 
     private CsrfGuard() {}
 
-    /** @param cookieAuthenticated whether the browser attached the credentials automatically, as it does with cookies */
+    /**
+     * Returns whether the request may have been forged by another site.
+     *
+     * @param cookieAuthenticated whether the browser attached the credentials automatically, as it does with cookies
+     */
     static boolean isCrossSite(HttpRequest request, boolean cookieAuthenticated) {
         if (SAFE_METHODS.contains(request.method()) || "1".equals(request.header(CSRF_HEADER))) {
             return false;

@@ -173,7 +173,7 @@ final class WebSessionStore {
         });
     }
 
-    /** Returns null for an unreadable row, so that a corrupt row never grants access. */
+    /** Decodes a session. Returns null for an unreadable row, so that a corrupt row never grants access. */
     private static @Nullable Session decode(Row row) {
         try {
             return FORMAT.read(

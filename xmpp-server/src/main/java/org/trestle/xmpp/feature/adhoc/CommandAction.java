@@ -11,7 +11,7 @@ enum CommandAction {
     NEXT,
     COMPLETE;
 
-    /** Returns null for an unknown action, and {@link #EXECUTE} if none is given. */
+    /** Parses an action. Returns null if it is unknown, and {@link #EXECUTE} if none is given. */
     static @Nullable CommandAction of(@Nullable String word) {
         if (word == null) {
             return EXECUTE;

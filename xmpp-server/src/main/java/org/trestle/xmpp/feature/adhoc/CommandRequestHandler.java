@@ -77,7 +77,8 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
     }
 
     /**
-     * A form of type cancel (XEP-0004 3.1) cancels the command regardless of the action, and its values are ignored.
+     * Returns whether the request cancels the command. A form of type cancel (XEP-0004 3.1) cancels the command
+     * regardless of the action, and its values are ignored.
      */
     private boolean isCancelled() {
         Element x = request.element().child("x", DataForm.NAMESPACE);

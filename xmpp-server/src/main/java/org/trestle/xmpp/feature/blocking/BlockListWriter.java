@@ -31,7 +31,10 @@ final class BlockListWriter {
         this.tables = site.cluster().tables();
     }
 
-    /** Called on the sender's event loop. The sender is not read until the request is answered, which bounds the queue. */
+    /**
+     * Commits a change of the block list, and answers the request. Called on the sender's event loop. The sender is not
+     * read until the request is answered, which bounds the queue.
+     */
     void write(IqRequest request, UnaryOperator<BlockList> edit) {
         ClientSession sender = sender(request);
         if (sender == null) {

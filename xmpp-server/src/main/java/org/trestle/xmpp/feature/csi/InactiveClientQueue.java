@@ -40,7 +40,7 @@ final class InactiveClientQueue implements CsiQueue {
     private final Map<Jid, Presence> waiting = new LinkedHashMap<>();
     private int bytes;
 
-    /** {@code saved} counts the stanzas that are never sent. */
+    /** Creates an empty queue. {@code saved} counts the stanzas that are never sent. */
     InactiveClientQueue(FullJid client, Counter saved) {
         this.client = client;
         this.saved = saved;

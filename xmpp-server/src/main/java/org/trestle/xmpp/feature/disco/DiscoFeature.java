@@ -99,7 +99,10 @@ public final class DiscoFeature implements Feature {
                         List.of()));
     }
 
-    /** XEP-0175 5 requires the type {@code anonymous} for a user without an account. */
+    /**
+     * Returns the identity type of an account. XEP-0175 5 requires the type {@code anonymous} for a user without an
+     * account.
+     */
     private static String accountType(Accounts accounts, String jid) {
         if (accounts.isAnonymous(jid)) {
             return "anonymous";

@@ -32,7 +32,7 @@ public final class JitsiFeature implements Feature {
     private final List<JitsiService> services;
     private volatile Map<String, RoomRules> byDomain = Map.of();
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public JitsiFeature(MucFeature muc, List<JitsiService> services) {
         this.muc = muc;
         this.services = List.copyOf(services);

@@ -43,7 +43,7 @@ public final class JitsiInstallations {
         return tables.rows(TABLE).stream().map(JitsiInstallation::decode).toList();
     }
 
-    /** Returns null if the domain has no installation. */
+    /** Returns the installation of a domain, or null if it has none. */
     public static @Nullable JitsiInstallation of(Tables tables, String domain) {
         Row row = tables.get(TABLE, domain);
         return row == null ? null : JitsiInstallation.decode(row);

@@ -20,7 +20,7 @@ public interface JitsiService {
     @Nullable
     String type();
 
-    /** Called once, before the service handles any request. */
+    /** Initializes the service. Called once, before the service handles any request. */
     void start(Meetings meetings);
 
     /**

@@ -25,7 +25,7 @@ public final class JsonData {
         this.data = data;
     }
 
-    /** See {@link MeetingData#chargedTo}. */
+    /** Returns the same data, with changes counting against the sender's quota; see {@link MeetingData#chargedTo}. */
     public JsonData chargedTo(MeetingRequest request) {
         return new JsonData(data.chargedTo(request));
     }

@@ -272,8 +272,8 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Returns false if the session accepts no more stanzas. A message that cannot be decoded, or whose sender has been
-     * blocked since, is dropped silently.
+     * Delivers one offline message. Returns false if the session accepts no more stanzas. A message that cannot be
+     * decoded, or whose sender has been blocked since, is dropped silently.
      */
     private boolean deliver(ClientSession session, @Nullable OfflineMessage kept) {
         if (kept == null || route.applyFilters(kept.message(), null) != null) {

@@ -63,7 +63,7 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         }
     }
 
-    /** Returns null if the bytes are not a message in this version's format. */
+    /** Decodes a stored message. Returns null if the bytes are not a message in this version's format. */
     static @Nullable OfflineMessage decode(byte[] value) {
         try {
             return FORMAT.read(value, OfflineMessage::decode);

@@ -118,8 +118,8 @@ public final class RegisterFeature implements Feature {
     }
 
     /**
-     * First commits that the account expires now, then responds, and then deletes the account, which closes its
-     * streams. The response is therefore reliable even if this node fails in between.
+     * Removes the requester's account. First commits that the account expires now, then responds, and then deletes the
+     * account, which closes its streams. The response is therefore reliable even if this node fails in between.
      */
     private static void remove(FeatureServices site, String account, IqRequest request) {
         site.accounts().expireAt(account, site.timers().now()).whenComplete((done, failed) -> {

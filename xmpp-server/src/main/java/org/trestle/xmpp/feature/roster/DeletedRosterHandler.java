@@ -34,7 +34,10 @@ final class DeletedRosterHandler {
         this.rosters = rosters;
     }
 
-    /** Runs on the thread that applies the log, and moves to another thread before it reads or commits. */
+    /**
+     * Handles a change of a roster row. Runs on the thread that applies the log, and moves to another thread before it
+     * reads or commits.
+     */
     void changed(@Nullable Row before, @Nullable Row after) {
         if (before == null || after != null || !(Jid.parse(before.key()) instanceof BareJid account)) {
             return;
@@ -61,8 +64,8 @@ final class DeletedRosterHandler {
     }
 
     /**
-     * If the account has been recreated in the meantime and has a subscription with this contact, that subscription is
-     * kept.
+     * Cancels a contact's subscriptions with the deleted account. If the account has been recreated in the meantime and
+     * has a subscription with this contact, that subscription is kept.
      */
     private CompletionStage<RosterUpdate> unsubscribe(BareJid other, BareJid account) {
         return rosters.change(other, null, (roster, none) -> {

@@ -81,7 +81,11 @@ final class RosterCodec {
         }
     }
 
-    /** @throws org.trestle.cluster.api.UnreadableException if the bytes are not a roster that this version can read */
+    /**
+     * Decodes a roster.
+     *
+     * @throws org.trestle.cluster.api.UnreadableException if the bytes are not a roster that this version can read
+     */
     static Roster decode(byte[] value) {
         return FORMAT.read(value, in -> {
             int size = in.readInt();

@@ -50,7 +50,7 @@ final class RosterNotifier {
         this.meters = meters;
     }
 
-    /** Runs on the thread that applies the log. */
+    /** Notifies the local clients of a changed roster row. Runs on the thread that applies the log. */
     void changed(@Nullable Row before, @Nullable Row after) {
         if (after == null) {
             if (before != null && Jid.parse(before.key()) instanceof BareJid account) {

@@ -97,7 +97,7 @@ final class RosterRequestHandler {
         }
     }
 
-    /** A client can set only the name and the groups of an item (RFC 6121 2.3, 2.4). */
+    /** Adds or updates an item. A client can set only the name and the groups of an item (RFC 6121 2.3, 2.4). */
     private void put(IqRequest request, Jid contact, Element item) {
         List<String> groups = new ArrayList<>();
         for (Element child : item.children()) {
@@ -145,7 +145,7 @@ final class RosterRequestHandler {
         return StanzaError.of(Condition.NOT_ACCEPTABLE, text);
     }
 
-    /** Removing an item cancels the subscriptions in both directions (RFC 6121 2.5). */
+    /** Removes an item, which cancels the subscriptions in both directions (RFC 6121 2.5). */
     private void remove(IqRequest request, BareJid account, Jid contact) {
         BareJid other = contact instanceof BareJid bare && site.domains().test(bare.domain()) && !bare.equals(account)
                 ? bare

@@ -26,6 +26,8 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
     private static final int MAX_SEARCHED_NAMES = 8;
 
     /**
+     * Cancels all subscriptions with the deleted accounts and call bridges.
+     *
      * @param names each JID that {@code deleted} accepts contains one of these
      * @param deleted receives bare JIDs; it is evaluated again after each row has been read
      */

@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.Presence;
 record SubscriptionContent(@Nullable String id, @Nullable String lang, Payload content) {
     static final SubscriptionContent NOTHING = new SubscriptionContent(null, null, Payload.EMPTY);
 
-    /** Returns null if the content is longer than {@code maxLength}. */
+    /** Extracts the content of a stanza. Returns null if it is longer than {@code maxLength}. */
     static @Nullable SubscriptionContent of(Presence stanza, int maxLength) {
         String id = stanza.id();
         String lang = stanza.lang();

@@ -240,8 +240,8 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     /**
-     * The server answers a probe for an account without an available resource; available resources answer it themselves
-     * (RFC 6121 4.3.2).
+     * Handles a presence probe. The server answers a probe for an account without an available resource; available
+     * resources answer it themselves (RFC 6121 4.3.2).
      */
     private boolean probed(Jid from, BareJid account, @Nullable StanzaSource sender) {
         Contact contact = rosters.of(account).roster().contact(from.bare());

@@ -62,7 +62,7 @@ enum SubscriptionState {
         return of(to, from, out, now && !from);
     }
 
-    /** The value of the attribute {@code subscription} (RFC 6121 2.1.2.5). */
+    /** Returns the value of the attribute {@code subscription} (RFC 6121 2.1.2.5). */
     String subscription() {
         if (to) {
             return from ? "both" : "to";
@@ -75,7 +75,11 @@ enum SubscriptionState {
         return bits(to, from, out, in);
     }
 
-    /** @throws IllegalArgumentException when no state has these bits */
+    /**
+     * Returns the state for its stored form.
+     *
+     * @throws IllegalArgumentException when no state has these bits
+     */
     static SubscriptionState of(int bits) {
         for (SubscriptionState state : ALL) {
             if (state.bits() == bits) {

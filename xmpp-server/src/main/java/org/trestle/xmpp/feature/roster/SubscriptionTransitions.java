@@ -75,8 +75,8 @@ final class SubscriptionTransitions {
     }
 
     /**
-     * A contact that is already subscribed or pre-approved is confirmed immediately. Of several requests, the first is
-     * stored (3.1.3).
+     * Applies a subscription request from a contact. A contact that is already subscribed or pre-approved is confirmed
+     * immediately. Of several requests, the first is stored (3.1.3).
      */
     private static Step requested(Contact contact, SubscriptionContent content) {
         SubscriptionState state = contact.state();

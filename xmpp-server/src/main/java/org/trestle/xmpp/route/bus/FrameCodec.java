@@ -128,7 +128,11 @@ public final class FrameCodec {
         return kind == FrameType.STANZA || kind == FrameType.TRACKED;
     }
 
-    /** @throws IllegalArgumentException when these bytes are not a frame of this version */
+    /**
+     * Decodes a frame.
+     *
+     * @throws IllegalArgumentException when these bytes are not a frame of this version
+     */
     public static Frame decode(ByteBuf in) {
         try {
             int kind = in.readByte();

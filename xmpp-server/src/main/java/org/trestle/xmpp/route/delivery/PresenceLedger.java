@@ -77,7 +77,7 @@ final class PresenceLedger {
         return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
     }
 
-    /** Returns false when the entry is not {@linkplain #admits admitted}. */
+    /** Adds an entry. Returns false if it is not {@linkplain #admits admitted}. */
     boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
         if (!admits(from, receiver, sender)) {
             return false;

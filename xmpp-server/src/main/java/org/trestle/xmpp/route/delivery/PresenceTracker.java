@@ -130,7 +130,7 @@ public final class PresenceTracker implements Directory.Listener {
                 endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
     }
 
-    /** Returns false when the ledger has no room. */
+    /** Records that a recipient has received a sender's presence. Returns false if the ledger has no room. */
     private boolean track(PresenceOrigin from, PresenceLedger.Watcher watcher, Priority sender) {
         if (!ledger.add(from, watcher, sender)) {
             meters.untracked();
@@ -233,7 +233,7 @@ public final class PresenceTracker implements Directory.Listener {
         return false;
     }
 
-    /** Called on the event loop of a local endpoint that has closed. */
+    /** Updates the tracking because a local endpoint has closed. Called on that endpoint's event loop. */
     public void onEndpointRemoved(Endpoint endpoint) {
         if (!isComponent(endpoint.audience())) {
             ledger.removeAudience(endpoint.audience());

@@ -59,7 +59,10 @@ public final class ReturnedStanzaHandler {
         this.isOwn = isOwn;
     }
 
-    /** Called on the event loop that sent the frames, in their original order. */
+    /**
+     * Handles a frame that the bus has returned. Called on the event loop that sent the frames, in their original
+     * order.
+     */
     public void returned(NodeBus.ReturnedFrame returnedFrame) {
         if (!FrameCodec.isStanza(returnedFrame.frame())) {
             return; // Control frames and replication records are obsolete by now.

@@ -54,8 +54,8 @@ public final class StanzaBouncer {
     }
 
     /**
-     * Among presence stanzas, only available presence and the subscription types (RFC 6121 3) are bounced. No sender
-     * waits for an error to unavailable presence.
+     * Returns whether the stanza may be answered with an error. Among presence stanzas, only available presence and the
+     * subscription types (RFC 6121 3) are bounced. No sender waits for an error to unavailable presence.
      */
     private static boolean mayBounce(Stanza stanza) {
         return !(stanza instanceof Presence presence)

@@ -8,6 +8,6 @@ import org.trestle.xmpp.stream.c2s.ResumeResult;
 /** Resumes sessions (XEP-0198 5). The sm package implements it. */
 @FunctionalInterface
 public interface SessionResumer {
-    /** See {@link StreamHost#resume}. */
+    /** Resumes an earlier session on this stream; see {@link StreamHost#resume}. */
     CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String resumptionId, int handled);
 }

@@ -84,7 +84,10 @@ final class ClientNegotiation {
         phase = account == null ? Phase.UNAUTHENTICATED : Phase.UNBOUND;
     }
 
-    /** Must be called before credentials are read, so that {@link #closeIfDeleted} detects every later deletion. */
+    /**
+     * Records the number of account deletions so far. Must be called before credentials are read, so that
+     * {@link #closeIfDeleted} detects every later deletion.
+     */
     void authenticationStarted() {
         deletionsSeen = host.accountDeletions();
     }

@@ -23,7 +23,11 @@ final class PreAuthRequests {
         this.host = host;
     }
 
-    /** @param stanza null if the element was invalid and has already been answered */
+    /**
+     * Handles a stanza from the unauthenticated client.
+     *
+     * @param stanza null if the element was invalid and has already been answered
+     */
     void read(@Nullable Stanza stanza, String domain) {
         if (stanza == null) {
             return;

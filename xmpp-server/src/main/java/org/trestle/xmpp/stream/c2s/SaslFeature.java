@@ -116,7 +116,10 @@ final class SaslFeature implements StreamFeature {
         }
     }
 
-    /** A missing initial response differs from an empty one, which is sent as {@code =} (RFC 6120 6.4.2). */
+    /**
+     * Starts an exchange. A missing initial response differs from an empty one, which is sent as {@code =} (RFC 6120
+     * 6.4.2).
+     */
     private void open(Element element, SaslExchange started) {
         if (element.text().isEmpty() && element.firstChild() == null) {
             stream.await(started.begin(), (step, failure) -> step(step));

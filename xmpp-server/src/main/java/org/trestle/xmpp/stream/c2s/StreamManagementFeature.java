@@ -117,7 +117,7 @@ final class StreamManagementFeature implements StreamFeature {
         }
     }
 
-    /** A client may enable stream management only once per stream (XEP-0198 3). */
+    /** Handles {@code <enable/>}. A client may enable stream management only once per stream (XEP-0198 3). */
     private void enable(StartTag tag, StreamManagement management) {
         StreamManagement.Enabled enabled = management.enable(isTrue(tag.attribute("resume")), seconds(tag));
         if (enabled == null) {

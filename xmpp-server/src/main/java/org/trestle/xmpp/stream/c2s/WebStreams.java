@@ -47,7 +47,10 @@ public final class WebStreams {
         return endpoint;
     }
 
-    /** While this is off, new streams are refused with status 503, so that a proxy tries the next node. */
+    /**
+     * Sets whether new streams are accepted. If not, they are refused with status 503, so that a proxy tries the next
+     * node.
+     */
     public void accept(boolean on) {
         accepting = on;
     }

@@ -32,6 +32,8 @@ public record NotificationConfig(
     }
 
     /**
+     * The options for notifications by mail.
+     *
      * @param bundle the file with the CA certificates for verifying the server, or null
      * @param password the file with the password, or null
      * @param nodeAddress the node's advertised host name or address, or null
@@ -53,6 +55,8 @@ public record NotificationConfig(
     }
 
     /**
+     * The options for notifications by webhook.
+     *
      * @param bundle the file with the CA certificates for verifying the server, or null
      * @param secret the file with the signing secret, or null
      */

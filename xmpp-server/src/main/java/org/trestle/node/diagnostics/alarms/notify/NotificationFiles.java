@@ -28,7 +28,11 @@ final class NotificationFiles {
         }
     }
 
-    /** @param file the CA certificates, or null for the host's trust store */
+    /**
+     * Creates the TLS context that verifies the mail or webhook server.
+     *
+     * @param file the CA certificates, or null for the host's trust store
+     */
     static SSLContext trust(@Nullable Path file, String option) throws IOException {
         String remedy = "put the certificate of that certificate authority in a file and set " + option;
         if (file == null) {

@@ -20,7 +20,11 @@ record WebhookUrl(URI target, String host, @Nullable String credentials) {
                     + "(?<rest>[/?].*)?");
     private static final int MAX_PORT = 65_535;
 
-    /** @throws IllegalArgumentException if the URL is not an HTTP or HTTPS URL with a host */
+    /**
+     * Splits a URL into its parts.
+     *
+     * @throws IllegalArgumentException if the URL is not an HTTP or HTTPS URL with a host
+     */
     static WebhookUrl of(URI url) {
         Matcher parts = URL.matcher(url.toASCIIString());
         if (!parts.matches() || (parts.group("port") != null && Integer.parseInt(parts.group("port")) > MAX_PORT)) {

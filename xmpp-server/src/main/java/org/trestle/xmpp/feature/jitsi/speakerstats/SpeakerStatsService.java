@@ -50,7 +50,8 @@ public final class SpeakerStatsService implements JitsiService {
             }
 
             /**
-             * Runs on every node, because the speaker's node may have failed. Only the first attempt changes the row.
+             * Updates the speaking time of a participant who has left. Runs on every node, because the speaker's node
+             * may have failed. Only the first attempt changes the row.
              */
             @Override
             public void onLeft(BareJid room, Occupant occupant, boolean isHere) {

@@ -33,7 +33,7 @@ public record SigningKeys(List<SigningKey> keys) {
         keys = List.copyOf(keys);
     }
 
-    /** Returns null if the file contains nothing that resembles a key. */
+    /** Parses the keys in a file. Returns null if the file contains nothing that resembles a key. */
     public static @Nullable SigningKeys parse(byte[] file) throws KeyFormatException {
         if (file.length > MAX_FILE_BYTES) {
             throw new KeyFormatException("more than " + (MAX_FILE_BYTES >> 10) + " KiB, which is too much for keys");

@@ -27,7 +27,7 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
             .setSkipSignatureVerification()
             .build();
 
-    /** Returns null if the token is empty or malformed. */
+    /** Reads the claims of a token. Returns null if the token is empty or malformed. */
     static @Nullable TokenClaims of(String token) {
         if (token.isEmpty()) {
             return null;

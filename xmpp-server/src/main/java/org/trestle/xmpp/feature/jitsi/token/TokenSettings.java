@@ -29,7 +29,7 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
         KEY_SERVER
     }
 
-    /** Returns null if the domain does not use tokens. */
+    /** Returns the token settings of a domain, or null if it does not use tokens. */
     public static @Nullable TokenSettings of(Tables tables, String domain) {
         Row row = tables.get(TABLE, domain);
         return row == null

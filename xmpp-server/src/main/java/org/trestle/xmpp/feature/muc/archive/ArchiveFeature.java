@@ -40,7 +40,7 @@ public final class ArchiveFeature implements Feature, RoomExtension {
 
     private final MucFeature muc;
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public ArchiveFeature(MucFeature muc) {
         this.muc = muc;
     }

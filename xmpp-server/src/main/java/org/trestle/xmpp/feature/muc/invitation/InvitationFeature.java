@@ -18,7 +18,7 @@ public final class InvitationFeature implements Feature, RoomExtension {
 
     private final MucFeature muc;
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public InvitationFeature(MucFeature muc) {
         this.muc = muc;
     }

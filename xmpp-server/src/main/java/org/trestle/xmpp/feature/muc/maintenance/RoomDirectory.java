@@ -138,7 +138,7 @@ public record RoomDirectory(Tables tables) {
         return parts;
     }
 
-    /** Returns null if there is no such room. */
+    /** Returns the details of a room, or null if there is no such room. */
     public @Nullable Details describe(BareJid jid) {
         String address = jid.toString();
         Row row = tables.get(RoomStore.ROOMS, address);

@@ -105,7 +105,7 @@ public final class LiveRoom {
         return last.id;
     }
 
-    /** Returns null if the room does not exist. */
+    /** Returns the stored state of the room, or null if the room does not exist. */
     public @Nullable Room room() {
         return room;
     }

@@ -92,7 +92,7 @@ final class RecentMessages {
         return true;
     }
 
-    /** The sequence number of the last message in the log; 0 if there is none. */
+    /** Returns the sequence number of the last message in the log, or 0 if there is none. */
     int lastNumber() {
         return (int) numbers.newest();
     }

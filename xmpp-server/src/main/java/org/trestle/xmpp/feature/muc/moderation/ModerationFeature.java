@@ -13,7 +13,7 @@ public final class ModerationFeature implements Feature {
 
     private final MucFeature muc;
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public ModerationFeature(MucFeature muc) {
         this.muc = muc;
     }

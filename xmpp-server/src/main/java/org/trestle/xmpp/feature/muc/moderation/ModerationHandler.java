@@ -100,12 +100,17 @@ record ModerationHandler(Timers timers) implements RoomExtension {
             return new Retraction(target, id, at, notice, tombstone);
         }
 
-        /** In the current version, the {@code moderated} element is a child of the action. */
+        /**
+         * Builds the notice for the current version of XEP-0425, in which the {@code moderated} element is a child of
+         * the action.
+         */
         private Element within(Element.Builder done) {
             return explained(done.child(moderated(MODERATE).build()));
         }
 
-        /** In version 0.2, the {@code moderated} element contains the action. */
+        /**
+         * Builds the notice for version 0.2 of XEP-0425, in which the {@code moderated} element contains the action.
+         */
         private Element around(Element.Builder done) {
             return explained(moderated(OLD_MODERATE).child(done.build()));
         }

@@ -192,7 +192,10 @@ final class RoomIqHandler {
                 iq.isRequest() ? marked(passed, own) : toRequester(passed, live.sessions(receiver.nick())), sender);
     }
 
-    /** The attribute {@code by} of an error (RFC 6120 8.3.2) would disclose the real JID of the occupant who answers. */
+    /**
+     * Removes the attribute {@code by} from an error (RFC 6120 8.3.2), because it would disclose the real JID of the
+     * occupant who answers.
+     */
     private static Iq withoutReporter(Iq iq) {
         Element error = iq.isError() ? iq.child("error", Namespaces.CLIENT) : null;
         if (error == null || error.attribute("by") == null) {

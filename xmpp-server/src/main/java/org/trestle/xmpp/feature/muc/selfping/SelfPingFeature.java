@@ -16,7 +16,7 @@ public final class SelfPingFeature implements Feature, RoomExtension {
 
     private final MucFeature muc;
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public SelfPingFeature(MucFeature muc) {
         this.muc = muc;
     }

@@ -98,7 +98,10 @@ public final class RoomQuota {
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
     }
 
-    /** The listener is called whenever a request finds its pool filled beyond {@link #OPTIONAL_PERCENT}. It must not block. */
+    /**
+     * Sets the listener for memory pressure. The listener is called whenever a request finds its pool filled beyond
+     * {@link #OPTIONAL_PERCENT}. It must not block.
+     */
     public void onPressure(Consumer<RoomPool> listener) {
         pressure = listener;
     }

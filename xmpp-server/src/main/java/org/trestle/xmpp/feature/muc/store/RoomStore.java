@@ -268,7 +268,7 @@ public final class RoomStore {
         return rejectedMessages;
     }
 
-    /** The limits depend on this store, so they are set after it has been created. */
+    /** Sets the room limits. They depend on this store, so they are set after it has been created. */
     public void limits(RoomLimits own) {
         limits = own;
     }
@@ -367,7 +367,7 @@ public final class RoomStore {
         Set<String> hidden =
                 rejectedMessages
                         .keys(); // The hidden keys are read before the rows, because a key stops being hidden only
-                                 // after its
+        // after its
         // row is deleted.
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));

@@ -14,7 +14,7 @@ public final class VCardFeature implements Feature {
 
     private final MucFeature muc;
 
-    /** {@code muc} must be installed before this feature. */
+    /** Creates the feature. {@code muc} must be installed before this feature. */
     public VCardFeature(MucFeature muc) {
         this.muc = muc;
     }

@@ -26,7 +26,11 @@ final class BoshBuffers {
         priority = trust;
     }
 
-    /** @param otherBytes output that is not charged to a session */
+    /**
+     * Updates the memory that is charged to the budget.
+     *
+     * @param otherBytes output that is not charged to a session
+     */
     void update(long otherBytes) {
         requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);
         // A session rarely needs its response cache, so the cache is discarded first when memory is short.

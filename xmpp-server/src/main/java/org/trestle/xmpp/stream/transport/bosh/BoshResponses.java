@@ -17,7 +17,11 @@ public final class BoshResponses {
 
     private BoshResponses() {}
 
-    /** @param content elements that declare their own namespaces, or null */
+    /**
+     * Serializes a {@code body} element.
+     *
+     * @param content elements that declare their own namespaces, or null
+     */
     static byte[] body(String attributes, @Nullable ByteBuf content) {
         if (content == null) {
             return attributes.isEmpty() ? EMPTY : (BODY + attributes + "/>").getBytes(StandardCharsets.UTF_8);

@@ -89,7 +89,10 @@ final class TlsBindings implements ChannelBindings {
         };
     }
 
-    /** RSASSA-PSS specifies its hash algorithm as a parameter (RFC 4055 3.1), which defaults to SHA-1. */
+    /**
+     * Returns the hash algorithm in the parameters of the certificate's signature. RSASSA-PSS specifies its hash
+     * algorithm as a parameter (RFC 4055 3.1), which defaults to SHA-1.
+     */
     private static String hashOfParameters(X509Certificate certificate) {
         byte[] encoded = certificate.getSigAlgParams();
         if (encoded == null) {

@@ -83,7 +83,9 @@ final class FramedElements {
         return null;
     }
 
-    /** Returns null for a frame that contains only whitespace, which some clients send as a keepalive. */
+    /**
+     * Parses one frame. Returns null for a frame that contains only whitespace, which some clients send as a keepalive.
+     */
     private @Nullable Token read(ByteBuf frame) {
         skipDeclaration(frame);
         tokenizer.append(frame);
