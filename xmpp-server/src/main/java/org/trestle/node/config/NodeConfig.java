@@ -86,7 +86,11 @@ public record NodeConfig(
         TRACE
     }
 
-    /** @param data the data directory from the command line, which overrides the one in the file, or null */
+    /**
+     * Reads and validates the general options.
+     *
+     * @param data the data directory from the command line, which overrides the one in the file, or null
+     */
     public static NodeConfig read(Options options, @Nullable Path data) throws ConfigurationException {
         Listen listen = new Listen(
                 options.text("trestle.listen.address"),
@@ -159,8 +163,8 @@ public record NodeConfig(
     }
 
     /**
-     * A system service has no HOSTNAME variable, but the node needs a distinct name because responses are attributed by
-     * name.
+     * Returns the host name from the kernel. A system service has no HOSTNAME variable, but each node needs a distinct
+     * name because the responses of nodes are identified by name.
      */
     private static String kernelName() {
         try {
