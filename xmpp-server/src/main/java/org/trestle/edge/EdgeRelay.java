@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.edge.forward.LocalRelay;
 import org.trestle.edge.protocol.EdgePolicy;
@@ -40,13 +41,17 @@ final class EdgeRelay implements LocalRelay, AlternateServers {
     private volatile EdgePolicy policy = EdgePolicy.NONE;
     private volatile @Nullable NodeRelay relay;
     private volatile String certificateProblem = "";
+    private volatile Supplier<List<Activity>> sightings = List::of;
 
     EdgeRelay(ServerKeys keys) {
         this.keys = keys;
     }
 
     /** @param services the edge's other ports, which must not be reachable through the relay */
-    CompletionStage<Void> start(RelayPlan plan, Set<Integer> services) {
+    CompletionStage<Void> start(EdgeConfig config, RelayPlan plan, Set<Integer> services) {
+        RelaySightings observed = new RelaySightings(config, plan);
+        journal.observe(observed);
+        sightings = observed::latest;
         String realm = plan.config().realm();
         return NodeRelay.start(
                         plan,
@@ -115,6 +120,7 @@ final class EdgeRelay implements LocalRelay, AlternateServers {
                         .filter(SharedKey::valid)
                         .map(SharedKey::epoch)
                         .toList(),
+                sightings.get(),
                 certificateProblem,
                 journal.refusals().stream()
                         .limit(MAX_REPORTED_REFUSALS)
@@ -129,7 +135,7 @@ final class EdgeRelay implements LocalRelay, AlternateServers {
                 shortened(refusals.detail()));
     }
 
-    private static String shortened(String text) {
+    static String shortened(String text) {
         return text.length() > MAX_REPORTED_CHARS ? text.substring(0, MAX_REPORTED_CHARS) : text;
     }
 

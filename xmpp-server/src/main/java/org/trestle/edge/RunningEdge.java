@@ -23,11 +23,13 @@ import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.edge.forward.Forwarder;
 import org.trestle.edge.forward.ForwarderSettings;
 import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.node.console.Await;
+import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.pki.CertificateChain;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.CertificateValidator;
@@ -57,6 +59,7 @@ public final class RunningEdge implements AutoCloseable {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_QUEUED_DECISIONS),
             new DefaultThreadFactory("edge-enrollment", true));
+    private final LogBuffer logBuffer = new LogBuffer();
     private final EnrollmentGate gate;
     private final EdgeProfile profile;
     private final CertificateValidator validator;
@@ -97,11 +100,12 @@ public final class RunningEdge implements AutoCloseable {
         PortCheck.check(ports);
         RunningEdge edge = new RunningEdge(directory, EdgeAddresses.profile(config, plan), turn, validator);
         try {
+            edge.logBuffer.start();
             edge.checkCertificate();
             if (turn.enabled()) {
-                await(edge.relay.start(plan, numbers));
+                await(edge.relay.start(config, plan, numbers));
             }
-            edge.forwarder = await(Forwarder.start(settings(config, edge.profile, identity), edge.gate, edge.relay));
+            edge.forwarder = await(Forwarder.start(edge.settings(config, identity), edge.gate, edge.relay));
         } catch (ConsoleException | IOException failed) {
             edge.close();
             throw failed;
@@ -115,7 +119,7 @@ public final class RunningEdge implements AutoCloseable {
         return edge;
     }
 
-    private static ForwarderSettings settings(EdgeConfig config, EdgeProfile profile, TunnelIdentity identity) {
+    private ForwarderSettings settings(EdgeConfig config, TunnelIdentity identity) {
         return new ForwarderSettings(
                 new InetSocketAddress(config.inner(), config.tunnelPort()),
                 config.outer(),
@@ -127,7 +131,15 @@ public final class RunningEdge implements AutoCloseable {
                         peer -> false),
                 (int) Math.min(config.maxConnections(), NodeMemory.heapPercent(100) / HEAP_BYTES_PER_CONNECTION),
                 config.maxPendingPerAddress(),
-                NodeMemory.directPercent(QUEUED_DATA_PERCENT));
+                NodeMemory.directPercent(QUEUED_DATA_PERCENT),
+                this::logLines);
+    }
+
+    private List<String> logLines() {
+        return logBuffer.last(EdgeReport.MAX_LOG_LINES).stream()
+                .map(line -> EdgeRelay.shortened(
+                        line.at() + " " + line.level() + " " + line.source() + " " + line.message()))
+                .toList();
     }
 
     private static ServerIdentity selfSigned(EdgeProfile profile) {
@@ -161,6 +173,7 @@ public final class RunningEdge implements AutoCloseable {
     @Override
     public void close() throws ConsoleException {
         worker.shutdown();
+        logBuffer.close();
         if (forwarder != null) {
             await(forwarder.close());
         }

@@ -122,7 +122,10 @@ public final class Admission {
      * @param close closes the connection if it is displaced later; called on any thread
      */
     public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
-        return admit(peer, AddressKey.of(peer.client()), close);
+        // Each edge has its own keys, so that it cannot use up the allowance of other clients by reporting their
+        // addresses.
+        String address = AddressKey.of(peer.client());
+        return admit(peer, peer.edge() == null ? address : peer.edge() + "/" + address, close);
     }
 
     /** Like {@link #admit}, for a configured proxy. It carries many clients, so only the limits of the listener and the node apply. */

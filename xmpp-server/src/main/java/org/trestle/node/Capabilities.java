@@ -149,7 +149,12 @@ final class Capabilities {
                 new PkiCommands(dependencies.settings(), dependencies.files()),
                 dependencies.certificates(),
                 new AcmeCommands(dependencies.acme()),
-                new TurnCapability(dependencies.cluster(), identities, dependencies.turn(), dependencies.refusals()),
+                new TurnCapability(
+                        dependencies.cluster(),
+                        identities,
+                        dependencies.turn(),
+                        dependencies.refusals(),
+                        dependencies.edges()::hasEdges),
                 new DnsCommands(dependencies.dns()),
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
                 new BackupCommands(dependencies.backup()),

@@ -1,11 +1,13 @@
 package org.trestle.node;
 
 import java.io.IOException;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.cluster.ReadinessMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.pki.PkiDirectoryTerminal;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.shell.ConsoleException;
@@ -19,6 +21,7 @@ final class Node implements AutoCloseable {
     private final NodeOptions options;
     private final NodeConfig config;
 
+    private CommandDispatcher commands = new CommandDispatcher(List.of());
     private volatile Runnable renewal = () -> {};
 
     private Node(NodeOptions options) {
@@ -41,6 +44,11 @@ final class Node implements AutoCloseable {
         }
     }
 
+    /** Returns the commands of this node. */
+    CommandDispatcher commands() {
+        return commands;
+    }
+
     /** Reloads the certificates, in case they have been renewed. Thread-safe. */
     void renew() {
         renewal.run();
@@ -52,6 +60,7 @@ final class Node implements AutoCloseable {
         NodeServices services = new NodeServices(options, runtime, access, started);
         NodeMonitoring monitoring = new NodeMonitoring(options, runtime, access, services, started);
         NodeAdministration administration = new NodeAdministration(options, runtime, access, services, monitoring);
+        commands = administration.commands;
         administration.capabilities.forEach(each -> started.add(each.name(), each));
         ReadinessMonitor readiness = new ReadinessMonitor(
                 config,

@@ -237,7 +237,7 @@ final class NodeAdministration {
                 this::primaryDomain,
                 services.journal,
                 timers::now));
-        FailoverHosts otherNodes = new FailoverHosts(services.relays::otherNodes);
+        FailoverHosts otherNodes = new FailoverHosts(services.relays::otherNodes, services.edges.store::names);
         DrainingNodes draining = new DrainingNodes(cluster.tables());
         return new WebService.Parts(
                 config,

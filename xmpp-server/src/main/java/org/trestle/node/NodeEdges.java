@@ -1,23 +1,32 @@
 package org.trestle.node;
 
+import io.micrometer.core.instrument.Gauge;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedLimits;
 import org.trestle.node.acme.TlsAlpnChallengeService;
+import org.trestle.node.config.HostName;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
 import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.edge.EdgeCredentials;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
 import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.edge.admin.EdgeCommands;
 import org.trestle.node.edge.admin.EdgeControl;
 import org.trestle.node.edge.admin.EdgeController;
+import org.trestle.node.edge.admin.EdgeDiagnostics;
 import org.trestle.node.edge.link.EdgeLinks;
+import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.edge.serve.EdgeAwareRelays;
 import org.trestle.node.edge.serve.EdgePorts;
 import org.trestle.node.edge.serve.PublishedCertificates;
@@ -66,10 +75,55 @@ final class NodeEdges {
         // The links close after XMPP has stopped, so that the clients of the edges are handed over like all others.
         started.add("edge links", links);
         started.add("edge keys", turnTables.onChange(links::refresh));
-        control = new EdgeController(runtime.cluster, links);
+        control = new EdgeController(
+                runtime.cluster,
+                links,
+                edge -> EdgeCredentials.forEdge(edge, turnTables.credentials())
+                        .issue(EdgePolicy.PROBE_ACCOUNT, turnTables.lifetime(), runtime.timers.now()));
+        registerMetrics();
         certificates = new PublishedCertificates(store, keys.keys(), runtime.timers::now);
         keys.onReload(certificates::reload);
         started.add("published certificates", store.onChange(() -> changes.submit(certificates::reload)));
+    }
+
+    private void registerMetrics() {
+        for (boolean up : List.of(true, false)) {
+            Gauge.builder(
+                            "edge.tunnels",
+                            links,
+                            all -> all.states().stream()
+                                    .filter(link -> link.up() == up)
+                                    .count())
+                    .tag("state", up ? "up" : "down")
+                    .register(runtime.metrics);
+        }
+        Gauge.builder(
+                        "edge.clients",
+                        links,
+                        all -> all.states().stream()
+                                .mapToInt(LinkState::clients)
+                                .sum())
+                .register(runtime.metrics);
+    }
+
+    private List<String> domains() {
+        return Stream.concat(Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the host names of the nodes: the configured ones, or else those that {@code dns expected} proposes. */
+    private List<String> innerNames() {
+        String domain = runtime.settings.domain();
+        List<String> names = new ArrayList<>();
+        for (ClusterStatus.Peer peer : runtime.cluster.status().peers()) {
+            if (HostName.problem(peer.client().host()) == null) {
+                names.add(peer.client().host());
+            } else if (domain != null) {
+                names.add(HostName.published(peer.name(), domain));
+            }
+        }
+        return names;
     }
 
     /** Returns the TURN servers for clients and call bridges, which depend on the requester's side of the edges. */
@@ -84,7 +138,7 @@ final class NodeEdges {
     }
 
     /** Returns the HTTPS port of an edge, or of any edge if {@code edge} is null. */
-    int httpsPort(@Nullable String edge) {
+    private int httpsPort(@Nullable String edge) {
         return links.states().stream()
                 .filter(link -> edge == null || link.edge().name().equals(edge))
                 .flatMap(link -> Stream.ofNullable(link.profile()))
@@ -105,15 +159,25 @@ final class NodeEdges {
     }
 
     EdgeCapability commands(IdentityLoader identities, DnsResolver resolver) {
-        return new EdgeCapability(new EdgeCommands.Parts(
-                runtime.cluster,
-                store,
-                control,
-                certificates,
-                identities,
-                resolver::addresses,
-                runtime.random,
-                runtime.timers::now));
+        return new EdgeCapability(
+                new EdgeCommands.Parts(
+                        runtime.cluster,
+                        store,
+                        control,
+                        certificates,
+                        identities,
+                        this::domains,
+                        resolver::addresses,
+                        runtime.random,
+                        runtime.timers::now),
+                new EdgeDiagnostics(new EdgeDiagnostics.Parts(
+                        control,
+                        certificates,
+                        turnTables::credentials,
+                        this::innerNames,
+                        this::domains,
+                        resolver::addresses,
+                        runtime.timers::now)));
     }
 
     private static PortService acmeChallenges(NodeServices services) throws ConsoleException {

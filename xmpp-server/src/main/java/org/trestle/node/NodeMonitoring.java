@@ -31,6 +31,7 @@ import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.monitoring.BridgeLocations;
 import org.trestle.node.diagnostics.monitoring.MeterReader;
 import org.trestle.node.drain.DrainAlarms;
+import org.trestle.node.edge.admin.EdgeAlarms;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
@@ -76,6 +77,7 @@ final class NodeMonitoring {
                                 services.keys::problems,
                                 services.turn::certificateProblems,
                                 services.domainFiles::problems,
+                                services.edges.certificates::problems,
                                 services.acme::concerns)),
                         new RelayAlarms(services.turn.journal(), timers::now),
                         new BridgeAlarms(
@@ -91,6 +93,7 @@ final class NodeMonitoring {
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new DrainAlarms(cluster),
                         new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
+                        new EdgeAlarms(config.node().name(), services.edges.links::states),
                         new BudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),
                         new TaskAlarms(config.node().name(), runtime.metrics),
                         syslog),

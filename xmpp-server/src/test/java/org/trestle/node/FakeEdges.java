@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
@@ -19,6 +20,7 @@ import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.edge.admin.EdgeCommands;
 import org.trestle.node.edge.admin.EdgeControl;
+import org.trestle.node.edge.admin.EdgeDiagnostics;
 import org.trestle.node.edge.admin.EdgeOverview;
 import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
 import org.trestle.node.edge.admin.EdgeSurvey;
@@ -28,6 +30,10 @@ import org.trestle.node.edge.serve.PublishedCertificates;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.turn.probe.AllocationProbe;
 
 /** Edges that accept every token. The one named {@code dmz2} is unreachable once it is enrolled. */
 final class FakeEdges implements EdgeControl {
@@ -56,22 +62,49 @@ final class FakeEdges implements EdgeControl {
                 Certificates.selfSigned(CertificateSubject.of(List.of("example.com")), NOW, new SecureRandom());
         ServerKeys keys =
                 new ServerKeys(new ServerIdentity(own.key(), List.of(own.certificate()), "self.key", "self.crt", null));
-        return new EdgeCapability(new EdgeCommands.Parts(
-                cluster,
-                store,
-                new FakeEdges(store),
-                new PublishedCertificates(store, keys, () -> NOW),
-                identities,
-                name -> {
-                    throw new UnknownHostException(name);
-                },
-                new SecureRandom(),
-                () -> NOW));
+        EdgeControl control = new FakeEdges(store);
+        PublishedCertificates certificates = new PublishedCertificates(store, keys, () -> NOW);
+        Supplier<List<String>> domains = () -> List.of("example.com");
+        RelayNameFinder.Resolver resolver = name -> {
+            throw new UnknownHostException(name);
+        };
+        return new EdgeCapability(
+                new EdgeCommands.Parts(
+                        cluster,
+                        store,
+                        control,
+                        certificates,
+                        identities,
+                        domains,
+                        resolver,
+                        new SecureRandom(),
+                        () -> NOW),
+                new EdgeDiagnostics(new EdgeDiagnostics.Parts(
+                        control,
+                        certificates,
+                        () -> CredentialSnapshot.EMPTY,
+                        List::of,
+                        domains,
+                        resolver,
+                        () -> NOW)));
     }
 
     @Override
     public EdgeProfile enroll(EdgeRecord edge, String secret) {
         return PROFILE;
+    }
+
+    @Override
+    public AllocationProbe.Result probeRelay(LinkState link) {
+        return new AllocationProbe.Result(true, 1, null, 0, "relays");
+    }
+
+    @Override
+    public List<String> log(String name) throws ConsoleException {
+        if (name.equals("dmz2")) {
+            throw new ConsoleException("the edge dmz2 does not answer this node");
+        }
+        return List.of(NOW + " INFO Forwarder accepting clients on 10.0.2.5");
     }
 
     @Override
@@ -95,10 +128,18 @@ final class FakeEdges implements EdgeControl {
                 List.of(),
                 Map.of("forwarded", 12L),
                 new EdgeReport.RelayState(
-                        true, new TreeMap<>(Map.of("udp", 3L, "tls", 1L)), 5000, 4000, List.of(1), "", List.of()));
+                        true,
+                        new TreeMap<>(Map.of("udp", 3L, "tls", 1L)),
+                        5000,
+                        4000,
+                        List.of(1),
+                        List.of(new Activity(EdgeReport.RelayState.UDP_CLIENTS, "198.51.100.7", 3, 9000)),
+                        "",
+                        List.of()),
+                List.of());
         return new EdgeOverview(
                 new LinkState(edge, true, age, PROFILE, null, roundTrip, Duration.ZERO, true, 2),
-                List.of(new Tunnel("xmpp1", true, age, roundTrip, 2, null)),
+                List.of(new Tunnel("xmpp1", true, true, age, roundTrip, 2, null)),
                 report);
     }
 
@@ -107,7 +148,7 @@ final class FakeEdges implements EdgeControl {
         LinkFailure failure = new LinkFailure(LinkFailure.Kind.TIMED_OUT, "timed out: the connection is not answered");
         return new EdgeOverview(
                 new LinkState(edge, false, age, null, failure, Duration.ZERO, Duration.ZERO, false, 0),
-                List.of(new Tunnel("xmpp1", false, age, Duration.ZERO, 0, failure)),
+                List.of(new Tunnel("xmpp1", false, true, age, Duration.ZERO, 0, failure)),
                 null);
     }
 }

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /** Maps an IP address to the key under which all per-address limits count it. */
 public final class AddressKey {
@@ -17,6 +18,15 @@ public final class AddressKey {
         byte[] octets = address.getAddress();
         return HexFormat.of()
                 .formatHex(address instanceof Inet6Address ? Arrays.copyOf(octets, NETWORK_OCTETS) : octets);
+    }
+
+    /**
+     * Returns the key of a client that may have come through an edge. Each edge has its own keys, so a stolen edge cannot use up
+     * the allowance of other clients by reporting their addresses.
+     */
+    static String of(@Nullable InetAddress address, @Nullable String edge) {
+        String key = address == null ? "local" : of(address);
+        return edge == null ? key : edge + "/" + key;
     }
 
     /** Ignores the port. An unresolved address uses its host name as the key. */

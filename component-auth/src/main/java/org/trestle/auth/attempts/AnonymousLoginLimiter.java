@@ -19,6 +19,7 @@ public final class AnonymousLoginLimiter {
     private final LongSupplier nanoTime;
     private final FailureCounts addresses;
     private final FailureCounts all;
+    private final FailureCounts edges;
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedByNodeLimit = new LongAdder();
 
@@ -38,18 +39,38 @@ public final class AnonymousLoginLimiter {
         this.limits = limits;
         this.nanoTime = nanoTime;
         this.addresses = new FailureCounts(limits.perAddress(), MAX_TRACKED_ADDRESSES);
+        this.edges = new FailureCounts(
+                new FailureRate(
+                        limits.perNode().failures(), limits.perNode().recovery().multipliedBy(2)),
+                MAX_TRACKED_ADDRESSES);
         this.all = new FailureCounts(limits.perNode(), MAX_TRACKED_ADDRESSES);
     }
 
     /** Counts one login. Returns false and counts nothing if a limit is exceeded. */
     public boolean tryAcquire(@Nullable InetAddress peer) {
+        return tryAcquire(peer, null);
+    }
+
+    /**
+     * Counts one login of a client that may have come through an edge. An edge can report any address, so it gets only half of the
+     * node's burst size and rate.
+     */
+    public boolean tryAcquire(@Nullable InetAddress peer, @Nullable String edge) {
         long now = nanoTime.getAsLong();
-        String address = peer == null ? "local" : AddressKey.of(peer);
+        String address = AddressKey.of(peer, edge);
         if (!addresses.add(address, limits.perAddress().failures(), now)) {
             refusedAddresses.increment();
             return false;
         }
+        if (edge != null && !edges.add(edge, Math.max(1, limits.perNode().failures() / 2), now)) {
+            addresses.remove(address, now);
+            refusedByNodeLimit.increment();
+            return false;
+        }
         if (!all.add(NODE_KEY, limits.perNode().failures(), now)) {
+            if (edge != null) {
+                edges.remove(edge, now);
+            }
             addresses.remove(address, now);
             refusedByNodeLimit.increment();
             return false;

@@ -1,6 +1,7 @@
 package org.trestle.auth.attempts;
 
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -12,9 +13,14 @@ import org.jspecify.annotations.Nullable;
 public final class LoginRateLimiter {
     private static final int SINGLE = 1;
 
+    /** An edge can report any address, so all of its clients together may fail only as often as this many addresses. */
+    private static final int ADDRESSES_PER_EDGE = 100;
+
     private final AttemptLimits limits;
     private final LongSupplier nanoTime;
     private final FailureCounts addresses;
+    private final FailureCounts edges;
+    private final FailureRate perEdge;
     private final FailureCounts pairs;
     private final FailureCounts accounts;
     private final LongAdder refusedAddresses = new LongAdder();
@@ -25,6 +31,10 @@ public final class LoginRateLimiter {
         this.limits = limits;
         this.nanoTime = nanoTime;
         this.addresses = new FailureCounts(limits.perAddress(), limits.remembered());
+        this.perEdge = new FailureRate(
+                (int) Math.min(Integer.MAX_VALUE, (long) limits.perAddress().failures() * ADDRESSES_PER_EDGE),
+                Duration.ofNanos(Math.max(1, limits.perAddress().recovery().toNanos() / ADDRESSES_PER_EDGE)));
+        this.edges = new FailureCounts(perEdge, limits.remembered());
         this.pairs = new FailureCounts(limits.perAccountAndAddress(), limits.remembered());
         this.accounts = new FailureCounts(limits.perAccount(), limits.remembered());
     }
@@ -36,7 +46,12 @@ public final class LoginRateLimiter {
 
     /** Starts a login attempt from an address. The caller must report its outcome. */
     public Attempt begin(@Nullable InetAddress peer) {
-        return new Attempt(peer == null ? "local" : AddressKey.of(peer));
+        return begin(peer, null);
+    }
+
+    /** Starts a login attempt. {@code edge} is the edge that has reported the address, or null. */
+    public Attempt begin(@Nullable InetAddress peer, @Nullable String edge) {
+        return new Attempt(AddressKey.of(peer, edge), edge);
     }
 
     /** Returns the number of attempts refused because of too many failures from their address. */
@@ -57,10 +72,12 @@ public final class LoginRateLimiter {
     /** One login attempt. Not thread-safe. */
     public final class Attempt {
         private final String address;
+        private final @Nullable String edge;
         private @Nullable String account;
         private @Nullable String pair;
 
-        private Attempt(String address) {
+        private Attempt(String address, @Nullable String edge) {
+            this.edge = edge;
             this.address = address;
         }
 
@@ -72,7 +89,8 @@ public final class LoginRateLimiter {
          */
         public boolean tryAcquire(String jid) {
             long now = nanoTime.getAsLong();
-            if (!addresses.below(address, limits.perAddress().failures(), now)) {
+            if (!addresses.below(address, limits.perAddress().failures(), now)
+                    || (edge != null && !edges.below(edge, perEdge.failures(), now))) {
                 refusedAddresses.increment();
                 return false;
             }
@@ -99,6 +117,9 @@ public final class LoginRateLimiter {
         public void failed() {
             long now = nanoTime.getAsLong();
             addresses.add(address, limits.perAddress().failures(), now);
+            if (edge != null) {
+                edges.add(edge, perEdge.failures(), now);
+            }
             if (account != null) {
                 accounts.add(account, limits.perAccount().failures(), now);
             }

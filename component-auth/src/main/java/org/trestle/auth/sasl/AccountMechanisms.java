@@ -113,9 +113,11 @@ public final class AccountMechanisms implements SaslMechanisms {
                     certificates.expiry(offer.channel().certificates()));
         }
         if (mechanism.equals(ANONYMOUS)) {
-            return new AnonymousExchange(anonymous.logins(), offer.channel().peer());
+            return new AnonymousExchange(
+                    anonymous.logins(), offer.channel().peer(), offer.channel().edge());
         }
-        LoginRateLimiter.Attempt attempt = attempts.begin(offer.channel().peer());
+        LoginRateLimiter.Attempt attempt =
+                attempts.begin(offer.channel().peer(), offer.channel().edge());
         if (mechanism.equals(PLAIN)) {
             return new PlainExchange(offer.domain(), passwords, attempt);
         }

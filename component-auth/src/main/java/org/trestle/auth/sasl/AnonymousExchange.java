@@ -12,8 +12,10 @@ import org.trestle.auth.attempts.LoginRefusal;
 final class AnonymousExchange implements SaslExchange {
     private final AnonymousLoginLimiter logins;
     private final @Nullable InetAddress peer;
+    private final @Nullable String edge;
 
-    AnonymousExchange(AnonymousLoginLimiter logins, @Nullable InetAddress peer) {
+    AnonymousExchange(AnonymousLoginLimiter logins, @Nullable InetAddress peer, @Nullable String edge) {
+        this.edge = edge;
         this.logins = logins;
         this.peer = peer;
     }
@@ -21,7 +23,7 @@ final class AnonymousExchange implements SaslExchange {
     @Override
     public CompletionStage<SaslStep> respond(byte[] trace) {
         return CompletableFuture.completedFuture(
-                logins.tryAcquire(peer)
+                logins.tryAcquire(peer, edge)
                         ? new SaslStep.Success(new byte[0], AnonymousNames.next())
                         : SaslStep.Failure.of(LoginRefusal.TOO_MANY_ANONYMOUS, null));
     }

@@ -16,6 +16,7 @@ import org.trestle.auth.scram.ChannelBindings;
  *     first certificate
  * @param peer the peer's address, or null if it is not connected over a network
  * @param token the token from the peer's URL, or empty
+ * @param edge the name of the edge that has reported the peer's address, or null if there is none
  */
 public record SaslChannel(
         boolean secured,
@@ -23,7 +24,18 @@ public record SaslChannel(
         ChannelBindings bindings,
         List<X509Certificate> certificates,
         @Nullable InetAddress peer,
-        String token) {
+        String token,
+        @Nullable String edge) {
+    /** Creates the channel of a peer that does not connect through an edge. */
+    public SaslChannel(
+            boolean secured,
+            boolean plainAllowed,
+            ChannelBindings bindings,
+            List<X509Certificate> certificates,
+            @Nullable InetAddress peer,
+            String token) {
+        this(secured, plainAllowed, bindings, certificates, peer, token, null);
+    }
 
     /** Creates a channel without a URL token. */
     public SaslChannel(

@@ -56,4 +56,15 @@ final class AnonymousLoginLimiterTest {
         assertFalse(from("2001:db8::4"));
         assertTrue(from("2001:db8:0:1::4"));
     }
+
+    @Test
+    void anEdgeGetsHalfOfTheNodesAllowance() throws Exception {
+        FailureRate ten = new FailureRate(10, Duration.ofMinutes(1));
+        AnonymousLoginLimiter limiter = new AnonymousLoginLimiter(new AnonymousLoginLimiter.Limits(ten, ten), () -> 0);
+        for (int i = 0; i < 10; i++) {
+            assertEquals(i < 5, limiter.tryAcquire(InetAddress.getByName("10.0.0." + i), "stolen"));
+        }
+
+        assertTrue(limiter.tryAcquire(InetAddress.getByName("10.0.0.1")));
+    }
 }

@@ -154,4 +154,21 @@ final class LoginRateLimiterTest {
     private void pass(Duration time) {
         now += time.toNanos();
     }
+
+    @Test
+    void anEdgeThatReportsManyAddressesIsLimitedAndCannotLockOutOtherClients() throws Exception {
+        FailureRate two = new FailureRate(2, Duration.ofMinutes(1));
+        FailureRate many = new FailureRate(1000, Duration.ofMinutes(1));
+        LoginRateLimiter limiter = new LoginRateLimiter(new AttemptLimits(two, many, many, 1000), () -> 0);
+        InetAddress last = InetAddress.getByName("10.0.1.1");
+        for (int i = 0; i < 200; i++) {
+            LoginRateLimiter.Attempt attempt = limiter.begin(InetAddress.getByName("10.0.0." + i / 2), "stolen");
+            assertTrue(attempt.tryAcquire("alice@example.com"));
+            attempt.failed();
+        }
+
+        assertFalse(limiter.begin(last, "stolen").tryAcquire("bob@example.com"));
+        assertTrue(limiter.begin(last, "other").tryAcquire("bob@example.com"));
+        assertTrue(limiter.begin(InetAddress.getByName("10.0.0.1")).tryAcquire("bob@example.com"));
+    }
 }

@@ -12,7 +12,7 @@ import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +48,7 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             NodeTunnels nodes,
             LocalRelay relay,
             ForwarderJournal journal,
-            Supplier<EdgeReport> report) {}
+            Function<ControlMessage.StatusRequest, EdgeReport> report) {}
 
     private ControlLinkHandler(Dependencies edge, SocketChannel channel, InetAddress peer, Runnable authenticated) {
         this.edge = edge;
@@ -129,8 +129,8 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             edge.nodes().configure(sender, configure.policy());
         } else if (message instanceof ControlMessage.Decline decline) {
             edge.nodes().retryElsewhere(sender, decline.ticket());
-        } else if (message instanceof ControlMessage.StatusRequest) {
-            reply(new ControlMessage.Status(edge.report().get()));
+        } else if (message instanceof ControlMessage.StatusRequest request) {
+            reply(new ControlMessage.Status(edge.report().apply(request)));
         } else if (message instanceof ControlMessage.Revoke && !edge.nodes().isForeign(sender)) {
             edge.nodes().revoke("this edge was removed from its cluster");
         }

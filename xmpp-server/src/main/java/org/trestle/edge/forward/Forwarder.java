@@ -1,6 +1,7 @@
 package org.trestle.edge.forward;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -11,6 +12,7 @@ import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +42,9 @@ public final class Forwarder {
     private static final int MAX_PENDING_TUNNEL_CONNECTIONS = 10_000;
 
     private static final int MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS = 2_000;
+
+    /** A buffer that most stanzas do not fill saves a second system call, which would find nothing more to read. */
+    private static final int MIN_READ_BYTES = 2048;
 
     private final EventLoopGroup group = Transports.group(1, "edge");
     private final EventLoop loop = group.next();
@@ -76,7 +81,10 @@ public final class Forwarder {
                 nodes,
                 relay,
                 journal,
-                () -> journal.report(clients.connections(), relay.state()));
+                request -> journal.report(
+                        clients.connections(),
+                        relay.state(),
+                        request.withLog() ? settings.logLines().get() : List.of()));
         Admission tunnels = new Admission(
                 MAX_PENDING_TUNNEL_CONNECTIONS,
                 MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS,
@@ -108,6 +116,10 @@ public final class Forwarder {
                 .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
                 .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new AdaptiveRecvByteBufAllocator(
+                                MIN_READ_BYTES, MIN_READ_BYTES, ForwardingHandler.BUFFER_BYTES))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .handler(new ChannelInitializer<Channel>() {

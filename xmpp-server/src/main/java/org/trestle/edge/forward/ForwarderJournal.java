@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -85,14 +86,15 @@ final class ForwarderJournal {
         return true;
     }
 
-    EdgeReport report(int connections, EdgeReport.RelayState relay) {
+    EdgeReport report(int connections, EdgeReport.RelayState relay, List<String> logLines) {
         Map<String, Long> counters = new TreeMap<>();
         outcomes.forEach((outcome, count) -> counters.put(label(outcome), count));
         for (Admission.Event event : Admission.Event.values()) {
             counters.put(label(event), admissions.total(event));
         }
         counters.put("open", (long) connections);
-        return new EdgeReport(arrivals.recent(), unpublished.recent(), tunnelRefusals.recent(), counters, relay);
+        return new EdgeReport(
+                arrivals.recent(), unpublished.recent(), tunnelRefusals.recent(), counters, relay, logLines);
     }
 
     private static String label(Enum<?> event) {

@@ -2,6 +2,8 @@ package org.trestle.edge.forward;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Supplier;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.peer.ProxyProtocol;
@@ -15,6 +17,7 @@ import org.trestle.net.peer.ProxyProtocol;
  * @param maxConnections the maximum number of forwarded and pending clients
  * @param maxPendingPerAddress the maximum number of clients from one address that are not forwarded yet
  * @param maxQueuedBytes the maximum memory for data that its receivers have not read yet
+ * @param logLines supplies the latest lines of the log
  */
 public record ForwarderSettings(
         InetSocketAddress tunnel,
@@ -24,4 +27,5 @@ public record ForwarderSettings(
         ProxyProtocol proxies,
         int maxConnections,
         int maxPendingPerAddress,
-        long maxQueuedBytes) {}
+        long maxQueuedBytes,
+        Supplier<List<String>> logLines) {}

@@ -6,14 +6,13 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -23,15 +22,14 @@ import org.slf4j.LoggerFactory;
  * Copies the input of one socket to another. A client and its data connection each have one. Reading stops as soon as the other
  * socket does not accept a write completely, so the kernel's flow control reaches the sender and an idle pair holds no buffer.
  */
-final class ForwardingHandler extends ChannelInboundHandlerAdapter {
-    /** The size of each read, which is that of the largest TLS record without its overhead. */
+final class ForwardingHandler extends ChannelInboundHandlerAdapter implements QueuedDataBudget.Direction {
+    /** The maximum size of a read, which is that of the largest TLS record without its overhead. */
     static final int BUFFER_BYTES = 16 * 1024;
 
     /** How long a pair stays open after one of its sockets has ended. */
     static final Duration HALF_CLOSED_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(ForwardingHandler.class);
-    private static final RecvByteBufAllocator READS = new FixedRecvByteBufAllocator(BUFFER_BYTES).maxMessagesPerRead(4);
 
     /** The flow control below replaces netty's, whose writability events would cost time on every message. */
     private static final WriteBufferWaterMark NEVER_UNWRITABLE =
@@ -61,11 +59,8 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter {
     private static ForwardingHandler install(SocketChannel source, SocketChannel target, QueuedDataBudget budget) {
         ForwardingHandler handler = new ForwardingHandler(source, target, budget);
         source.pipeline().addLast(handler);
-        source.config()
-                .setRecvByteBufAllocator(READS)
-                .setWriteBufferWaterMark(NEVER_UNWRITABLE)
-                .setAllowHalfClosure(true)
-                .setAutoRead(true);
+        source.config().setWriteBufferWaterMark(NEVER_UNWRITABLE).setAllowHalfClosure(true);
+        handler.resume();
         return handler;
     }
 
@@ -98,14 +93,21 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter {
         source.config().setAutoRead(false);
         budget.charge(this);
         target.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(written -> {
-            if (budget.release(this) && source.isActive()) {
-                source.config().setAutoRead(true);
+            if (budget.release(this)) {
+                resume();
             }
         });
     }
 
-    /** Resets both sockets. */
-    void abort() {
+    /** Netty removes a socket whose input has ended from epoll, and fails if it is then asked to read. */
+    private void resume() {
+        if (source.isActive() && !source.isInputShutdown()) {
+            source.config().setAutoRead(true);
+        }
+    }
+
+    @Override
+    public void abort() {
         reset(target);
         reset(source);
     }
@@ -147,7 +149,7 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (!(cause instanceof IOException)) {
+        if (!(cause instanceof IOException || cause instanceof UncheckedIOException)) {
             log.error("closing a forwarded connection: internal error", cause);
         }
         context.close();

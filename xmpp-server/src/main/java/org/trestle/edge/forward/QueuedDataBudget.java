@@ -13,23 +13,28 @@ final class QueuedDataBudget {
     private final Runnable onShed;
 
     /** The number of queued buffers of each stalled direction, in the order in which they stalled. */
-    private final Map<ForwardingHandler, Integer> stalled = new LinkedHashMap<>();
+    private final Map<Direction, Integer> stalled = new LinkedHashMap<>();
 
     private long buffers;
+
+    /** One direction of a pair of sockets. */
+    interface Direction {
+        /** Resets both sockets. */
+        void abort();
+    }
 
     QueuedDataBudget(long maxBytes, Runnable onShed) {
         this.maxBuffers = Math.max(1, maxBytes / ForwardingHandler.BUFFER_BYTES);
         this.onShed = onShed;
     }
 
-    void charge(ForwardingHandler direction) {
+    void charge(Direction direction) {
         stalled.merge(direction, 1, Integer::sum);
         buffers++;
         while (buffers > maxBuffers) {
-            Iterator<Map.Entry<ForwardingHandler, Integer>> entries =
-                    stalled.entrySet().iterator();
-            Map.Entry<ForwardingHandler, Integer> oldest = entries.next();
-            ForwardingHandler shed = oldest.getKey();
+            Iterator<Map.Entry<Direction, Integer>> entries = stalled.entrySet().iterator();
+            Map.Entry<Direction, Integer> oldest = entries.next();
+            Direction shed = oldest.getKey();
             buffers -= oldest.getValue();
             entries.remove();
             onShed.run();
@@ -38,7 +43,7 @@ final class QueuedDataBudget {
     }
 
     /** Releases one buffer. Returns whether it was the last one of this direction. */
-    boolean release(ForwardingHandler direction) {
+    boolean release(Direction direction) {
         if (!stalled.containsKey(direction)) {
             return false;
         }

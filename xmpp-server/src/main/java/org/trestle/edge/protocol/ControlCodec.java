@@ -34,7 +34,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     public static final int MAX_GREETING_BYTES = 1024;
 
     /** The maximum frame from an edge. */
-    public static final int MAX_EDGE_FRAME_BYTES = 64 * 1024;
+    public static final int MAX_EDGE_FRAME_BYTES = 512 * 1024;
 
     /** The maximum frame from a node, which allows for a policy with 250,000 revocations. */
     public static final int MAX_NODE_FRAME_BYTES = 8 * 1024 * 1024;
@@ -137,8 +137,9 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         } else if (message instanceof Decline decline) {
             out.writeByte(DECLINE);
             write(out, decline.ticket());
-        } else if (message instanceof StatusRequest) {
+        } else if (message instanceof StatusRequest request) {
             out.writeByte(STATUS_REQUEST);
+            out.writeBoolean(request.withLog());
         } else if (message instanceof Status status) {
             out.writeByte(STATUS);
             ReportFormat.write(out, status.report());
@@ -166,7 +167,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                         WireFields.socket(in),
                         WireFields.socket(in));
             case DECLINE -> new Decline(ticket(in));
-            case STATUS_REQUEST -> new StatusRequest();
+            case STATUS_REQUEST -> new StatusRequest(in.readBoolean());
             case STATUS -> new Status(ReportFormat.read(in));
             case REVOKE -> new Revoke();
             default -> null;

@@ -62,7 +62,7 @@ public sealed interface ControlMessage {
     record Decline(TunnelTicket ticket) implements ControlMessage {}
 
     /** From the node. The edge replies with {@link Status}, in the order of the requests. */
-    record StatusRequest() implements ControlMessage {}
+    record StatusRequest(boolean withLog) implements ControlMessage {}
 
     /** From the edge. */
     record Status(EdgeReport report) implements ControlMessage {}

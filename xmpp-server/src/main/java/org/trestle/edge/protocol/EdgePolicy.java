@@ -12,6 +12,9 @@ import org.trestle.turn.credentials.CredentialSnapshot;
  * @param credentials the TURN keys that were derived for this edge, and the revocations by pseudonym; no static users
  */
 public record EdgePolicy(Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials) {
+    /** The account of the nodes' own test allocations, which are no evidence of outside traffic. No pseudonym is this short. */
+    public static final String PROBE_ACCOUNT = "probe";
+
     /** The policy of an edge that no node has configured. */
     public static final EdgePolicy NONE = new EdgePolicy(Set.of(), false, Set.of(), CredentialSnapshot.EMPTY);
 

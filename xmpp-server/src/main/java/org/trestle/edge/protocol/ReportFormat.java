@@ -26,11 +26,13 @@ final class ReportFormat {
         out.writeLong(relay.packetsToPeers());
         out.writeLong(relay.packetsToClients());
         WireFields.list(out, relay.keyEpochs(), out::writeInt);
+        WireFields.list(out, relay.sightings(), sighting -> write(out, sighting));
         out.writeUTF(relay.certificateProblem());
         WireFields.list(out, relay.refusals(), refusals -> {
             write(out, refusals.activity());
             out.writeUTF(refusals.detail());
         });
+        WireFields.list(out, report.log(), out::writeUTF);
     }
 
     static EdgeReport read(DataInputStream in) throws IOException {
@@ -45,8 +47,10 @@ final class ReportFormat {
                         in.readLong(),
                         in.readLong(),
                         WireFields.list(in, MAX_ELEMENTS, in::readInt),
+                        activities(in),
                         WireFields.text(in),
-                        WireFields.list(in, MAX_ELEMENTS, () -> new RelayRefusals(activity(in), WireFields.text(in)))));
+                        WireFields.list(in, MAX_ELEMENTS, () -> new RelayRefusals(activity(in), WireFields.text(in)))),
+                WireFields.list(in, EdgeReport.MAX_LOG_LINES, () -> WireFields.text(in)));
     }
 
     private static void write(DataOutputStream out, Map<String, Long> counts) throws IOException {

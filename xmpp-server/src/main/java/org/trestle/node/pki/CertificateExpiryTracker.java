@@ -46,6 +46,17 @@ public final class CertificateExpiryTracker {
                 : null;
     }
 
+    /** Returns a problem if the certificate of a name that the edges publish has expired or expires soon, otherwise null. */
+    public static @Nullable CertificateProblem ofPublishedName(String name, ServerIdentity identity, Instant now) {
+        return expiresSoon(identity, now)
+                ? new CertificateProblem(
+                        CertificateProblem.Kind.ENDING,
+                        name,
+                        message(identity, "of the published name " + name, now),
+                        "\"edge publish " + name + " <key> <crt>\" replaces it on all nodes")
+                : null;
+    }
+
     /** Returns those certificates of the node and its domains that have expired or expire soon. */
     public static List<ExpiringCertificate> expiring(
             ServerIdentity own, Map<String, ServerIdentity> byDomain, Instant now) {

@@ -34,6 +34,7 @@ public final class ConsoleClient {
             trestle prepare                            makes nodes start faster; run it once after installing
             trestle turn --config FILE                 runs a standalone TURN relay
             trestle bridge --config FILE               runs the call bridge that hosts spaces
+            trestle edge init | run [--config FILE]    prepares and runs an edge in the DMZ ("trestle edge --help")
             trestle doctor [--config FILE]             diagnoses problems, even when no node is running
             trestle manual PAGE                        prints a manual page: trestle, xmpp or trestle.conf
             trestle completion                         prints the completion script for bash and zsh

@@ -20,8 +20,11 @@ final class RelayDiagnostics {
     private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
 
     private final TurnControl turn;
+    private final boolean hasEdges;
 
-    RelayDiagnostics(TurnControl turn) {
+    /** @param hasEdges whether edges are enrolled, whose relays suffice for clients on both sides */
+    RelayDiagnostics(TurnControl turn, boolean hasEdges) {
+        this.hasEdges = hasEdges;
         this.turn = turn;
     }
 
@@ -32,7 +35,13 @@ final class RelayDiagnostics {
         TurnControl.RelayStatus here = turn.status();
         if (turn.enabled() && !here.running()) {
             return List.of(new Finding(
-                    Layer.SERVICE, alive.isEmpty() ? MEDIA : Set.of(), here.message(), "then type \"turn restart\""));
+                    Layer.SERVICE,
+                    alive.isEmpty() && !hasEdges ? MEDIA : Set.of(),
+                    here.message(),
+                    "then type \"turn restart\""));
+        }
+        if (alive.isEmpty() && hasEdges) {
+            return List.of();
         }
         if (alive.isEmpty()) {
             return List.of(new Finding(

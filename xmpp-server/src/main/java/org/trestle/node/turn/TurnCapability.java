@@ -3,6 +3,7 @@ package org.trestle.node.turn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckResult;
@@ -18,9 +19,16 @@ public final class TurnCapability implements Capability {
     private final Cluster cluster;
     private final IdentityLoader identities;
     private final TurnControl turn;
+    private final BooleanSupplier hasEdges;
     private final ClusterRefusalQuery refusals;
 
-    public TurnCapability(Cluster cluster, IdentityLoader identities, TurnControl turn, ClusterRefusalQuery refusals) {
+    public TurnCapability(
+            Cluster cluster,
+            IdentityLoader identities,
+            TurnControl turn,
+            ClusterRefusalQuery refusals,
+            BooleanSupplier hasEdges) {
+        this.hasEdges = hasEdges;
         this.cluster = cluster;
         this.identities = identities;
         this.turn = turn;
@@ -55,7 +63,7 @@ public final class TurnCapability implements Capability {
 
     @Override
     public List<Finding> findings() throws ConsoleException {
-        return new RelayDiagnostics(turn).now();
+        return new RelayDiagnostics(turn, hasEdges.getAsBoolean()).now();
     }
 
     @Override

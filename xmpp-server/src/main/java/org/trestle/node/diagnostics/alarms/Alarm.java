@@ -75,6 +75,12 @@ public record Alarm(String type, String about, String reason, String description
     /** A TURN server refuses the credentials that the cluster issues or stores for it. */
     public static final String RELAY_CREDENTIALS_REFUSED = "turnCredentialsRefused";
 
+    /** A node has had no tunnel to an edge for ten seconds. {@link #about} is the edge. */
+    public static final String EDGE_UNREACHABLE = "edgeUnreachable";
+
+    /** An operator has drained an edge, and it does not accept new clients. {@link #about} is the edge. */
+    public static final String EDGE_DRAINING = "edgeDraining";
+
     /** A configured syslog server cannot be reached. */
     public static final String SYSLOG_UNAVAILABLE = "syslogServerUnavailable";
 

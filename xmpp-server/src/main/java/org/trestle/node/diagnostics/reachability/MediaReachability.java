@@ -26,6 +26,10 @@ final class MediaReachability {
             "run \"probe ticket\", and then the command that it prints on a machine outside "
                     + "the firewall; or open /relay-check in a browser there";
 
+    private static final String EDGE_REMEDY =
+            "in the outer firewall, allow these ports to and from the edge without changing their numbers, and check "
+                    + "that trestle.edge.public-address is the address that the NAT maps to it; then run the outside probe again";
+
     private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
 
     /** Allows for the time that a report takes to reach a node. */
@@ -77,7 +81,7 @@ final class MediaReachability {
                             Layer.NETWORK,
                             isOutage ? MEDIA : Set.of(),
                             each.description(),
-                            check.remedy(),
+                            check.outcome() == CheckOutcome.FAILED ? EDGE_REMEDY : check.remedy(),
                             Set.of()));
                 }
             }

@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.net.HostNames;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
@@ -177,13 +178,29 @@ public final class ReachabilityCommands implements Capability {
         return new ProbeTicket(
                 token,
                 parts.clock().get().plus(EvidenceStore.TICKET_LIFETIME).truncatedTo(ChronoUnit.SECONDS),
-                // The other domains may be internal ones, such as those of Jitsi Meet, which have no public records.
-                domains.subList(0, 1),
+                publicDomains(domains),
                 Stream.concat(parts.joinNames().get().stream(), dependencies.edges().joinNames().stream())
                         .toList(),
                 parts.config().inside(),
                 store.collect().nodes().stream().map(NodeEvidence::endpoints).toList(),
                 relays);
+    }
+
+    /**
+     * Returns the domains that need public records. The others may be internal ones, such as those of Jitsi Meet. Behind edges,
+     * even the primary domain may be internal, so only a domain that contains the published name counts.
+     */
+    private List<String> publicDomains(List<String> domains) {
+        if (!dependencies.edges().exist()) {
+            return domains.subList(0, 1);
+        }
+        List<String> published = dependencies.edges().joinNames().stream()
+                .map(name -> "." + name.replaceFirst(":\\d+$", ""))
+                .toList();
+        return domains.stream()
+                .filter(domain -> published.stream().anyMatch(name -> name.endsWith("." + HostNames.ascii(domain))))
+                .limit(1)
+                .toList();
     }
 
     private static ProbeTicket.RelayEndpoints endpoints(

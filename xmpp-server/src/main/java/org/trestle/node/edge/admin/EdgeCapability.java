@@ -4,13 +4,21 @@ import java.util.List;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Finding;
+import org.trestle.node.shell.ConsoleException;
 
-/** Serves the clients of the enrolled edges on this node, and provides the commands and checks for them. */
+/** Provides the commands for the edges, and the doctor's findings about them. */
 public final class EdgeCapability implements Capability {
     private final EdgeCommands.Parts parts;
+    private final EdgeDiagnostics diagnostics;
 
-    public EdgeCapability(EdgeCommands.Parts parts) {
+    public EdgeCapability(EdgeCommands.Parts parts, EdgeDiagnostics diagnostics) {
+        this.diagnostics = diagnostics;
         this.parts = parts;
+    }
+
+    public boolean hasEdges() {
+        return !parts.store().edges().isEmpty();
     }
 
     @Override
@@ -21,5 +29,15 @@ public final class EdgeCapability implements Capability {
     @Override
     public List<ConsoleCommand<?>> commands() {
         return CommandDefinition.bind(EdgeCommands.definitions(), new EdgeCommands(parts));
+    }
+
+    @Override
+    public List<Finding> findings() throws ConsoleException {
+        return diagnostics.findings();
+    }
+
+    @Override
+    public void close() {
+        diagnostics.close();
     }
 }

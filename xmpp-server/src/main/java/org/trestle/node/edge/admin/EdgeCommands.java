@@ -26,8 +26,10 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.Fields;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
@@ -36,6 +38,7 @@ import org.trestle.node.pki.CertificateChain;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayNameFinder;
+import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code edge} commands, which enroll, drain and remove edges, publish names, and show their state. */
 public final class EdgeCommands {
@@ -50,6 +53,7 @@ public final class EdgeCommands {
             EdgeControl control,
             PublishedCertificates certificates,
             IdentityLoader identities,
+            Supplier<List<String>> domains,
             RelayNameFinder.Resolver resolver,
             SecureRandom random,
             Supplier<Instant> clock) {}
@@ -71,6 +75,18 @@ public final class EdgeCommands {
                         "shows the tunnels, ports and relay of each edge, and the published names",
                         EdgeStatusView.FIELDS,
                         EdgeCommands::status),
+                CommandDefinition.readOnly(
+                        "edge dns",
+                        "",
+                        "prints the DNS records that outside clients need",
+                        OutsideZone.FIELDS,
+                        EdgeCommands::dns),
+                CommandDefinition.readOnly(
+                        "edge log",
+                        "[<name>]",
+                        "shows the latest log lines of the edges",
+                        Fields.<String>lines("lines", Schema.TEXT, TerminalEscaper::of, "no edge is enrolled"),
+                        EdgeCommands::log),
                 CommandDefinition.change(
                         "edge publish",
                         "<host-name> [<key-file>] [<crt-file>] [<crt-bundle>] [--force]",
@@ -215,6 +231,31 @@ public final class EdgeCommands {
                 request.has(CheckResult.OPTION));
     }
 
+    private OutsideZone dns(Request request) throws ConsoleException {
+        ReadBarrier.await(parts.cluster(), request);
+        return OutsideZone.of(
+                parts.control().survey().edges().stream()
+                        .map(EdgeOverview::link)
+                        .toList(),
+                parts.store().published(),
+                parts.domains().get());
+    }
+
+    private List<String> log(Request request) throws ConsoleException {
+        if (request.argumentOrNull(0) != null) {
+            return parts.control().log(existing(request).name());
+        }
+        List<String> lines = new ArrayList<>();
+        for (EdgeRecord edge : parts.store().edges()) {
+            try {
+                parts.control().log(edge.name()).forEach(line -> lines.add(edge.name() + " " + line));
+            } catch (ConsoleException silent) {
+                lines.add(String.valueOf(silent.getMessage()));
+            }
+        }
+        return lines;
+    }
+
     private Confirmation publish(Request request) throws ConsoleException, IOException {
         String name = publicName(request.argument(0));
         if (request.arguments().size() == 2) {
@@ -294,9 +335,7 @@ public final class EdgeCommands {
         if (!draining) {
             return Confirmation.of("the edge " + name + " accepts clients again");
         }
-        if (edges.stream()
-                .noneMatch(other ->
-                        other.state() == EdgeOverview.State.UP || other.state() == EdgeOverview.State.DEGRADED)) {
+        if (edges.stream().noneMatch(EdgeOverview::isServing)) {
             request.progress(
                     "no other edge is serving, so outside clients cannot connect until you run \"trestle edge undrain "
                             + name + "\"");

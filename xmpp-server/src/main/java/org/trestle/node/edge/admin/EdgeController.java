@@ -1,5 +1,7 @@
 package org.trestle.node.edge.admin;
 
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,7 +11,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
@@ -21,21 +26,29 @@ import org.trestle.node.edge.link.LinkFailure;
 import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.turn.credentials.IssuedCredentials;
+import org.trestle.turn.probe.AllocationProbe;
+import org.trestle.turn.probe.ProbeLogin;
+import org.trestle.turn.probe.ProbeTarget;
 
 /** Performs the edge commands with the links of this node, and answers the same survey for other nodes. Thread-safe. */
 public final class EdgeController implements EdgeControl {
     private static final String SUBJECT = "edge-links";
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
-    private static final int COLUMNS = 7;
+    private static final int COLUMNS = 8;
 
     private final EdgeLinks links;
     private final ClusterQuery query;
+    private final Function<EdgeRecord, @Nullable IssuedCredentials> probeCredentials;
+    private final AllocationProbe probe = new AllocationProbe(new SecureRandom());
 
-    public EdgeController(Cluster cluster, EdgeLinks links) {
+    /** @param probeCredentials issues credentials for a test allocation, or returns null if none can be issued */
+    public EdgeController(
+            Cluster cluster, EdgeLinks links, Function<EdgeRecord, @Nullable IssuedCredentials> probeCredentials) {
+        this.probeCredentials = probeCredentials;
         this.links = links;
         this.query = new ClusterQuery(cluster);
-        query.register(
-                SUBJECT, () -> links.states().stream().map(EdgeController::row).toList());
+        query.register(SUBJECT, () -> links.states().stream().map(this::row).toList());
     }
 
     @Override
@@ -46,6 +59,31 @@ public final class EdgeController implements EdgeControl {
     @Override
     public void awaitTunnel(String name) throws ConsoleException {
         Await.done(links.whenUp(name), Await.CHANGE_TIMEOUT);
+    }
+
+    @Override
+    public AllocationProbe.Result probeRelay(LinkState link) {
+        IssuedCredentials issued = probeCredentials.apply(link.edge());
+        EdgeProfile profile = link.profile();
+        if (issued == null || profile == null) {
+            return new AllocationProbe.Result(false, 0, null, 0, "no credentials can be issued");
+        }
+        InetSocketAddress inner = new InetSocketAddress(link.edge().address().getAddress(), profile.turnPort());
+        return probe.run(
+                new ProbeTarget("edge " + link.edge().name(), inner, ProbeTarget.Protocol.UDP),
+                new ProbeLogin(issued.username(), issued.password()));
+    }
+
+    @Override
+    public List<String> log(String name) throws ConsoleException {
+        try {
+            return Await.done(links.report(name, true), REPORT_TIMEOUT).log();
+        } catch (ConsoleException silent) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY,
+                    "the edge " + name + " does not answer this node; \"edge status\" shows the cause",
+                    silent);
+        }
     }
 
     @Override
@@ -76,14 +114,14 @@ public final class EdgeController implements EdgeControl {
     }
 
     private CompletionStage<Optional<EdgeReport>> report(String edge) {
-        return links.report(edge)
+        return links.report(edge, false)
                 .thenApply(Optional::of)
                 .toCompletableFuture()
                 .orTimeout(REPORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(silent -> Optional.empty());
     }
 
-    private static List<String> row(LinkState link) {
+    private List<String> row(LinkState link) {
         LinkFailure failure = link.failure();
         return List.of(
                 link.edge().name(),
@@ -92,7 +130,8 @@ public final class EdgeController implements EdgeControl {
                 Long.toString(link.roundTrip().toNanos()),
                 Integer.toString(link.clients()),
                 failure == null ? "" : failure.kind().name(),
-                failure == null ? "" : failure.description());
+                failure == null ? "" : failure.description(),
+                Boolean.toString(links.isAccepting()));
     }
 
     private static Tunnel tunnel(String node, List<String> row) {
@@ -103,6 +142,7 @@ public final class EdgeController implements EdgeControl {
         return new Tunnel(
                 node,
                 Boolean.parseBoolean(row.get(1)),
+                Boolean.parseBoolean(row.get(7)),
                 Duration.ofMillis(Long.parseLong(row.get(2))),
                 Duration.ofNanos(Long.parseLong(row.get(3))),
                 Integer.parseInt(row.get(4)),

@@ -21,19 +21,18 @@ public record EdgeOverview(
     /**
      * The link of one node.
      *
+     * @param accepting whether the node accepts new clients
      * @param age the time since the link came up or went down
      * @param failure the latest failure; null if there was none
      */
     public record Tunnel(
             String node,
             boolean up,
+            boolean accepting,
             Duration age,
             Duration roundTrip,
             int clients,
             @Nullable LinkFailure failure) {
-        static Tunnel of(String node, LinkState link) {
-            return new Tunnel(node, link.up(), link.age(), link.roundTrip(), link.clients(), link.failure());
-        }
 
         /** Describes why the link is down, as a phrase that follows "the tunnel". */
         String problem() {
@@ -68,6 +67,11 @@ public record EdgeOverview(
             return State.DRAINING;
         }
         return tunnels.stream().allMatch(Tunnel::up) ? State.UP : State.DEGRADED;
+    }
+
+    /** Returns whether the edge accepts new clients. */
+    public boolean isServing() {
+        return !edge().draining() && tunnels.stream().anyMatch(tunnel -> tunnel.up() && tunnel.accepting());
     }
 
     public int clients() {

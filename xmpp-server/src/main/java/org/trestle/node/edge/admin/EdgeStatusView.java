@@ -50,6 +50,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
     private static final Fields<Tunnel> TUNNEL = Fields.<Tunnel>of()
             .with("node", Schema.TEXT, Tunnel::node)
             .with("up", Schema.FLAG, Tunnel::up)
+            .with("accepting", Schema.FLAG, Tunnel::accepting)
             .with("ageSeconds", Schema.NUMBER, tunnel -> tunnel.age().toSeconds())
             .with(
                     "roundTripMicros",
@@ -79,6 +80,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
             .with("allocationsByTransport", Schema.map(Schema.NUMBER), RelayState::allocations)
             .with("packetsToPeers", Schema.NUMBER, RelayState::packetsToPeers)
             .with("packetsToClients", Schema.NUMBER, RelayState::packetsToClients)
+            .with("outsideTraffic", Schema.list(ACTIVITY), RelayState::sightings)
             .with("keyEpochs", Schema.list(Schema.NUMBER), RelayState::keyEpochs)
             .with(
                     "refusals",
@@ -129,7 +131,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
 
     private boolean allUp() {
         return !survey.edges().isEmpty()
-                && survey.edges().stream().allMatch(edge -> edge.state() == EdgeOverview.State.UP);
+                && survey.edges().stream().allMatch(edge -> edge.state() == EdgeOverview.State.UP && edge.isServing());
     }
 
     private String text() {
@@ -187,6 +189,10 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
                 }
             }
             lines.add(line("Relay", describe(profile, report.relay())));
+            report.relay()
+                    .sightings()
+                    .forEach(
+                            traffic -> lines.add(line("Relay", "outside " + traffic.label() + ": " + latest(traffic))));
             report.unpublished()
                     .forEach(name ->
                             lines.add(line("Refused", "the unpublished name " + name.label() + ", " + latest(name))));
@@ -214,6 +220,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
                         age,
                         tunnel.roundTrip().toNanos() / 1e6,
                         count(tunnel.clients(), "client"))
+                + (tunnel.accepting() ? "" : "; the node accepts no clients")
                 + (tunnel.failure() == null ? "" : "; last error: it " + tunnel.problem());
     }
 

@@ -284,14 +284,14 @@ final class EdgeLink {
     }
 
     /** Asks the edge for its report. When the report arrives, the edge has applied the current policy of this node. */
-    void requestReport(CompletableFuture<EdgeReport> report) {
+    void requestReport(boolean withLog, CompletableFuture<EdgeReport> report) {
         synchronize();
         if (!welcomed || statusRequests.size() >= MAX_STATUS_REQUESTS) {
             report.completeExceptionally(new ClosedChannelException());
             return;
         }
         statusRequests.add(report);
-        send(new ControlMessage.StatusRequest());
+        send(new ControlMessage.StatusRequest(withLog));
     }
 
     /**

@@ -119,6 +119,12 @@ public final class EdgeLinks implements AutoCloseable {
         return () -> listeners.remove(changed);
     }
 
+    /** Returns whether this node accepts the clients of the edges. */
+    public boolean isAccepting() {
+        TunnelledClients served = clients;
+        return served != null && served.isAccepting();
+    }
+
     /** Returns the state of each link, ordered by the edge's name. */
     public List<LinkState> states() {
         return links.values().stream().map(EdgeLink::state).toList();
@@ -147,7 +153,7 @@ public final class EdgeLinks implements AutoCloseable {
     }
 
     /** Asks an edge for its report. The stage fails if the link is down. */
-    public CompletionStage<EdgeReport> report(String name) {
+    public CompletionStage<EdgeReport> report(String name, boolean withLog) {
         CompletableFuture<EdgeReport> report = new CompletableFuture<>();
         loop.execute(() -> {
             reconcile();
@@ -155,7 +161,7 @@ public final class EdgeLinks implements AutoCloseable {
             if (link == null) {
                 report.completeExceptionally(new ClosedChannelException());
             } else {
-                link.requestReport(report);
+                link.requestReport(withLog, report);
             }
         });
         return report;

@@ -3,14 +3,18 @@ package org.trestle.node.edge.serve;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
+import org.trestle.node.pki.CertificateExpiryTracker;
+import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.DomainCertificateRenewer;
 import org.trestle.node.pki.PkiException;
 
@@ -44,6 +48,15 @@ public final class PublishedCertificates {
     /** Returns the certificate that is presented for each published name. */
     public Map<String, ServerIdentity> byName() {
         return byName;
+    }
+
+    /** Returns the certificates that expire soon, except the node's own, which have their own alarm. */
+    public List<CertificateProblem> problems() {
+        return byName.entrySet().stream()
+                .filter(name -> !name.getValue().equals(node.forHost(name.getKey())))
+                .flatMap(name -> Stream.ofNullable(
+                        CertificateExpiryTracker.ofPublishedName(name.getKey(), name.getValue(), clock.get())))
+                .toList();
     }
 
     /** Applies changed names and certificates. This parses keys, so it must not run on an event loop. */

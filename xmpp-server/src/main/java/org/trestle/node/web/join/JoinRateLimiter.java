@@ -1,11 +1,11 @@
 package org.trestle.node.web.join;
 
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.FailureRate;
 import org.trestle.auth.attempts.LoginRateLimiter;
+import org.trestle.net.peer.ConnectionPeer;
 
 /**
  * Rate limits join requests per address. The limits make guessing slow but let a whole office join at once.
@@ -18,13 +18,19 @@ final class JoinRateLimiter {
     /** The limit per address for all requests, including successful ones, each of which creates an account. */
     static final FailureRate TOTAL_PER_ADDRESS = new FailureRate(200, Duration.ofSeconds(10));
 
+    /** The limit per edge for new guest accounts. A stolen edge could evade the limits per address by reporting false ones. */
+    static final FailureRate GUESTS_PER_EDGE = new FailureRate(2000, Duration.ofMillis(100));
+
     private static final int MAX_TRACKED_ADDRESSES = 50_000;
 
     private final LoginRateLimiter attempts;
+    private final LoginRateLimiter guestsPerEdge;
 
     JoinRateLimiter(LongSupplier nanoTime) {
         // There is no global limit, so that requests from other addresses cannot lock a guest out.
         FailureRate unlimited = new FailureRate(Integer.MAX_VALUE, Duration.ofNanos(1));
+        this.guestsPerEdge = new LoginRateLimiter(
+                new AttemptLimits(unlimited, GUESTS_PER_EDGE, unlimited, MAX_TRACKED_ADDRESSES), nanoTime);
         this.attempts = new LoginRateLimiter(
                 new AttemptLimits(FAILED_PER_ADDRESS, TOTAL_PER_ADDRESS, unlimited, MAX_TRACKED_ADDRESSES), nanoTime);
     }
@@ -32,7 +38,13 @@ final class JoinRateLimiter {
     /**
      * Starts an attempt from an address. {@code take} counts the attempt and returns whether it is within the limit.
      */
-    LoginRateLimiter.Attempt begin(InetAddress peer) {
-        return attempts.begin(peer);
+    LoginRateLimiter.Attempt begin(ConnectionPeer peer) {
+        return attempts.begin(peer.client().getAddress(), peer.edge());
+    }
+
+    /** Counts a new guest account against the limit of the client's edge, and returns whether it is within that limit. */
+    boolean admitsGuest(ConnectionPeer peer) {
+        String edge = peer.edge();
+        return edge == null || guestsPerEdge.begin(null).tryAcquire(edge);
     }
 }

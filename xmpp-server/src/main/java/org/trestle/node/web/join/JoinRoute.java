@@ -116,7 +116,7 @@ public final class JoinRoute implements JsonRoute {
     }
 
     private HttpAnswer logFailureReport(HttpRequest request, JoinFailureReport report) {
-        if (!limits.begin(request.client().getAddress()).tryAcquire(JoinFailureReport.PATH)) {
+        if (!limits.begin(request.peer()).tryAcquire(JoinFailureReport.PATH)) {
             return rateLimited(request, report.number());
         }
         LOG.warn("join case={} peer={}: {}", report.number(), peer(request), report.description());
@@ -125,7 +125,7 @@ public final class JoinRoute implements JsonRoute {
 
     private CompletionStage<HttpAnswer> join(HttpRequest request, Map<String, List<String>> fields) {
         CaseNumber number = CaseNumber.next(random);
-        LoginRateLimiter.Attempt attempt = limits.begin(request.client().getAddress());
+        LoginRateLimiter.Attempt attempt = limits.begin(request.peer());
         if (!attempt.tryAcquire(JOIN)) {
             return HttpRoute.now(rateLimited(request, number));
         }
@@ -186,6 +186,9 @@ public final class JoinRoute implements JsonRoute {
             String call,
             String name,
             @Nullable Admitted admitted) {
+        if (!limits.admitsGuest(request.peer())) {
+            return HttpRoute.now(rateLimited(request, number));
+        }
         byte[] bytes = new byte[PASSWORD_BYTES];
         random.nextBytes(bytes);
         String password = Base64.getUrlEncoder().encodeToString(bytes);

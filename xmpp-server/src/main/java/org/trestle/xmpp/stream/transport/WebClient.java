@@ -39,7 +39,8 @@ public record WebClient(ConnectionPeer peer, boolean isSecured, String host, Web
                 ChannelBindings.NONE,
                 List.of(),
                 peer.client().getAddress(),
-                query.token());
+                query.token(),
+                peer.edge());
     }
 
     @Override

@@ -80,11 +80,24 @@ final class ChannelSecurity implements TransportSecurity {
         InetAddress peer = connection.peer().client().getAddress();
         SslHandler tls = tls();
         if (tls == null) {
-            return new SaslChannel(false, plainAllowed, ChannelBindings.NONE, List.of(), peer);
+            return new SaslChannel(
+                    false,
+                    plainAllowed,
+                    ChannelBindings.NONE,
+                    List.of(),
+                    peer,
+                    "",
+                    connection.peer().edge());
         }
         SSLSession session = tls.engine().getSession();
         return new SaslChannel(
-                true, plainAllowed, new TlsBindings(session, exporterSecret), certificates(session), peer);
+                true,
+                plainAllowed,
+                new TlsBindings(session, exporterSecret),
+                certificates(session),
+                peer,
+                "",
+                connection.peer().edge());
     }
 
     /** Returns the SNI name (RFC 6066 3), or else the domain in the stream header before STARTTLS. */

@@ -1,0 +1,52 @@
+package org.trestle.node.edge.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.edge.link.LinkFailure;
+import org.trestle.node.edge.link.LinkState;
+
+/** Raises alarms for edges that this node cannot reach, and for edges that are draining. */
+public final class EdgeAlarms implements AlarmTracker.Source {
+    /** A restart of the edge takes less than this. */
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
+
+    private final String node;
+    private final Supplier<List<LinkState>> links;
+
+    public EdgeAlarms(String node, Supplier<List<LinkState>> links) {
+        this.node = node;
+        this.links = links;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        List<Alarm> alarms = new ArrayList<>();
+        for (LinkState link : links.get()) {
+            String name = link.edge().name();
+            LinkFailure failure = link.failure();
+            if (link.edge().draining()) {
+                alarms.add(new Alarm(
+                        Alarm.EDGE_DRAINING,
+                        name,
+                        "error",
+                        "the edge " + name + " is draining and refuses new clients",
+                        "run \"edge undrain " + name + "\" when its maintenance is over"));
+            } else if (!link.up() && failure != null && link.age().compareTo(GRACE_PERIOD) >= 0) {
+                alarms.add(new Alarm(
+                        Alarm.EDGE_UNREACHABLE,
+                        name,
+                        failure.kind() == LinkFailure.Kind.WRONG_KEY || failure.kind() == LinkFailure.Kind.REJECTED
+                                ? "authenticationFailure"
+                                : "connectFailure",
+                        "the tunnel from " + node + " to edge " + name + " ("
+                                + link.edge().endpoint() + ") " + failure.description(),
+                        failure.kind().remedy()));
+            }
+        }
+        return alarms;
+    }
+}

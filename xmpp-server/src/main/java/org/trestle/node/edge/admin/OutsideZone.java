@@ -1,0 +1,77 @@
+package org.trestle.node.edge.admin;
+
+import java.net.Inet4Address;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.net.HostNames;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Schema;
+import org.trestle.node.edge.PublishedName;
+import org.trestle.node.edge.link.LinkState;
+
+/**
+ * The DNS records that outside clients need, as lines of a zone file. {@code dns expected} lists those of the inside.
+ *
+ * @param silent the edges whose addresses are unknown, because this node has not reached them since it started
+ */
+record OutsideZone(List<String> records, List<String> silent) {
+    static final Fields<OutsideZone> FIELDS = Fields.<OutsideZone>of()
+            .with("records", Schema.list(Schema.TEXT), OutsideZone::records)
+            .with("missingEdges", Schema.list(Schema.TEXT), OutsideZone::silent)
+            .withText(OutsideZone::text);
+
+    /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name */
+    static OutsideZone of(List<LinkState> links, List<PublishedName> published, List<String> domains) {
+        List<EdgeProfile> edges = links.stream()
+                .flatMap(link -> Stream.ofNullable(link.profile()))
+                .toList();
+        List<String> names = published.stream()
+                .filter(name -> !name.isAddress())
+                .map(PublishedName::name)
+                .toList();
+        Set<String> records = new LinkedHashSet<>();
+        names.forEach(name -> edges.forEach(edge -> records.add(address(name, edge))));
+        edges.stream()
+                .filter(edge -> !edge.turnName().isEmpty())
+                .forEach(edge -> records.add(address(edge.turnName(), edge)));
+        for (String domain : names.isEmpty() ? List.<String>of() : domains) {
+            for (EdgeProfile edge : edges) {
+                if (edge.clientPort() != 0) {
+                    records.add("_xmpp-client._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 " + edge.clientPort()
+                            + " " + names.get(0) + ".");
+                }
+                if (edge.httpsPort() != 0) {
+                    records.add("_xmpps-client._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 " + edge.httpsPort()
+                            + " " + names.get(0) + ".");
+                }
+            }
+        }
+        return new OutsideZone(
+                List.copyOf(records),
+                links.stream()
+                        .filter(link -> link.profile() == null)
+                        .map(link -> link.edge().name())
+                        .toList());
+    }
+
+    private static String address(String name, EdgeProfile edge) {
+        return name + ". IN " + (edge.publicAddress() instanceof Inet4Address ? "A " : "AAAA ") + edge.publicHost();
+    }
+
+    private String text() {
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                records.isEmpty()
+                        ? "; No records are needed until an edge is enrolled and a host name is published."
+                        : "; For the outside DNS only. Omit the SRV records of domains whose users need no native clients outside.");
+        lines.addAll(records);
+        silent.forEach(edge ->
+                lines.add("; The records of edge " + edge + " are missing, because this node has not reached it."));
+        return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
+    }
+}
