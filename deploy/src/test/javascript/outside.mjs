@@ -33,7 +33,7 @@ try {
   console.log("BLOCK");
   await once(process.stdin, "data");
   process.stdin.destroy();
-  await check(5);
+  await check(8);
   await picture("relay-check-blocked");
   await page.goto(`${address}#/doctor`);
   console.log(`OK ${await page.locator(".questions li").nth(2).innerText()}`.replace(/\s+/g, " "));

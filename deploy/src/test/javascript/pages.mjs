@@ -93,6 +93,8 @@ async function visit() {
 
 async function watch() {
   await page.locator(".drawing .plate").nth(2).waitFor();
+  await page.getByRole("heading", { name: "No call bridge is connected" }).waitFor();
+  await page.locator(".wrongs code").filter({ hasText: "trestle probe callbridge cb1" }).waitFor();
   await picture("cluster");
   console.log("KILL");
   await title(`Unreachable: ${leader}. Service continues`);

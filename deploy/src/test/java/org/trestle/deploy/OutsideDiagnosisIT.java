@@ -188,6 +188,9 @@ final class OutsideDiagnosisIT {
                 "is self-signed");
         assertContains(doctor().text(), "yes  users can log in", "yes  media from outside is relayed");
         assertContains(
+                node.command("probe", "evidence"),
+                "TCP port 5222 of node2 accepted a connection from " + network.outsideHostAddress());
+        assertContains(
                 site.probe(TestCluster.DOMAIN).text(),
                 "SUCCESS: UDP port 3478 of the relay " + network.publicAddress(3) + " answers",
                 "NOT VERIFIED: the relay ports of " + network.publicAddress(3) + " were not tested");
@@ -211,8 +214,8 @@ final class OutsideDiagnosisIT {
         String received = " | The cluster has received these results, and its doctor uses them.";
         assertEquals(
                 List.of(
-                        "Calls will work here | 12 of 12 tested ports open" + received,
-                        "Some calls will have no audio or video | 0 of 12 tested ports open" + received,
+                        "Calls will work here | 12 of 12 open" + received,
+                        "Some calls will have no audio or video | 0 of 12 open" + received,
                         "Is media from outside relayed? no"),
                 steps);
         first("FAILURE: a firewall drops UDP " + RANGE + " of the relay " + network.publicAddress(1));

@@ -64,6 +64,7 @@ final class PagesIT {
     void showAnotherLeaderWhenOneIsKilled() throws Exception {
         cluster.form();
         addAdministrator(cluster.node(2));
+        cluster.addBridge("cb1");
         assertEquals(List.of("log-in", "another leader", "removed"), steps(cluster.follower(), cluster.leader()));
     }
 

@@ -3,6 +3,7 @@ package org.trestle.turn.relay;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ final class SimRelay {
             new FakeCredentials().with("alice", "wonderland").with("bob", "builder");
     final List<String> refusals = new ArrayList<>();
     final List<String> events = new ArrayList<>();
+    final List<String> activePeers = new ArrayList<>();
     final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);
     RelaySettings settings =
             new RelaySettings(FakeCredentials.REALM, PUBLIC4, PUBLIC6, 600, 3600, 600, 16, 16, 4, 0, true, true, 1000);
@@ -154,6 +156,11 @@ final class SimRelay {
         @Override
         public void opened(AllocationView allocation) {
             events.add("opened " + allocation.account());
+        }
+
+        @Override
+        public void receivedFromPeer(InetAddress peer) {
+            activePeers.add(peer.getHostAddress());
         }
 
         @Override
