@@ -10,7 +10,7 @@
 
   <artifactId>cluster</artifactId>
   <name>Trestle: cluster</name>
-  <description>What the nodes agree on: replicated state, session directory, membership, and the bus between nodes.</description>
+  <description>Consensus, the replicated state, the session directory, membership, and the bus between nodes.</description>
 
   <dependencies>
     <dependency>

@@ -10,7 +10,7 @@
 
   <artifactId>component-auth</artifactId>
   <name>Trestle: component-auth</name>
-  <description>Who a peer is: call bridge secrets, accounts, SASL.</description>
+  <description>Authentication: call bridge secrets, accounts and SASL.</description>
 
   <dependencies>
     <dependency>

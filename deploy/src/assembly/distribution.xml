@@ -81,7 +81,7 @@
       <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
-    <!-- To be read: the node takes its defaults from the jar, so that nobody changes them here. -->
+    <!-- This copy is only documentation. The node reads its defaults from the jar, so editing the copy has no effect. -->
     <file>
       <source>../xmpp-server/src/main/resources/reference.conf</source>
       <outputDirectory>conf</outputDirectory>
@@ -115,7 +115,7 @@
       <outputDirectory>conf/examples</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
-    <!-- Manual pages and what shells complete, for MANPATH and those who install by hand. -->
+    <!-- Manual pages and shell completion, for MANPATH and for manual installations. -->
     <fileSet>
       <directory>${project.build.directory}/share</directory>
       <outputDirectory>share</outputDirectory>
@@ -129,11 +129,11 @@
       <includes>
         <include>org.trestle:*</include>
       </includes>
-      <!-- Simulated bridges and load generators are for those who have the source. -->
+      <!-- The simulated bridges and the load generators are not distributed. -->
       <excludes>
         <exclude>org.trestle:deploy</exclude>
       </excludes>
-      <!-- Without the version: the programs name xmpp-server.jar. -->
+      <!-- The file names omit the version, because the launchers refer to xmpp-server.jar. -->
       <outputFileNameMapping>${artifact.artifactId}.${artifact.extension}</outputFileNameMapping>
       <fileMode>0644</fileMode>
     </dependencySet>

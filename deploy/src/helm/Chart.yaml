@@ -1,6 +1,6 @@
 apiVersion: v2
 name: trestle
-description: An XMPP server that stays up, for people who run conferencing.
+description: A highly available XMPP server for conferencing.
 type: application
 version: ${project.version}
 appVersion: ${project.version}

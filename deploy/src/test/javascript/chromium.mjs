@@ -1,7 +1,7 @@
-// Chromium without a screen, with a camera and a microphone that are made up.
+// Launches headless Chromium with a fake camera and microphone.
 import { chromium } from "playwright-core";
 
-/** For each thing that is waited for, in milliseconds: machines that test stand still for long. */
+/** The timeout of every wait, in milliseconds. It is long because test hosts can pause for seconds. */
 export const LIMIT = 240_000;
 
 export const launch = (...options) =>
@@ -12,7 +12,7 @@ export const launch = (...options) =>
       "--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", ...options],
   });
 
-/** Somebody with cookies of his own. */
+/** Opens a page in a new browser context, which has its own cookies. */
 export async function visitor(browser, how = {}) {
   const context = await browser.newContext({ ignoreHTTPSErrors: true, locale: "en", reducedMotion: "reduce", ...how });
   context.setDefaultTimeout(LIMIT);

@@ -1,5 +1,5 @@
-// Clients that run in browsers, each told the same in its own words: come (log in, or go on where the page before this one was),
-// say something, hear something, leave. The address of the service tells whether it is a WebSocket or BOSH.
+// Gives three browser XMPP clients a common interface: `come` logs in or resumes the previous page's session, `say` sends a message,
+// `hear` waits for one, and `leave` logs out. The URL of the service selects WebSocket or BOSH.
 const { XMPP, Strophe, $pres, $msg } = globalThis;
 const DOMAIN = "trestle.test";
 
@@ -11,7 +11,7 @@ function hear(body) {
   for (const listener of listeners) listener();
 }
 
-/** Keeps nothing for the next page by itself. */
+/** This library does not save its session across page loads, so the adapter does. */
 function xmppJs(service, username, password) {
   const { client, xml } = XMPP;
   const entity = client({ service, domain: DOMAIN, resource: "page", username, password });
@@ -67,7 +67,7 @@ function stropheJs(service, user, password) {
   };
 }
 
-/** The whole page of a person. */
+/** Runs the complete Converse.js user interface. */
 async function converseJs(service, user, password) {
   const { default: converse } = await import("./node_modules/converse.js/dist/converse.min.js");
   let api;
@@ -107,7 +107,7 @@ async function converseJs(service, user, password) {
 const makers = { "@xmpp/client": xmppJs, "strophe.js": stropheJs, "converse.js": converseJs };
 let client;
 
-/** Each answers with a text, because that is what the driver of the browser carries. */
+/** Each function returns a string, because the test's WebDriver client reads only strings. */
 globalThis.told = {
   async come(name, service, user, password) {
     client = await makers[name](service, user, password);

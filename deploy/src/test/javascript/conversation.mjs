@@ -1,5 +1,5 @@
-// A person's client in JavaScript: walks through a conversation with another person, one line of output for each thing that
-// came true. Usage: node conversation.mjs HOST PORT DOMAIN USER PEER, the password in the environment as PASSWORD.
+// Runs a scripted conversation with another user through @xmpp/client, and prints one line for each step that passed.
+// Usage: node conversation.mjs HOST PORT DOMAIN USER PEER, with the password in the environment variable PASSWORD.
 import { client, xml } from "@xmpp/client";
 
 const [host, port, domain, user, peer] = process.argv.slice(2);
@@ -19,7 +19,7 @@ function done(what) {
   console.log(`OK ${what}`);
 }
 
-/** Resolves with the first stanza that the test wants; those that came before it are looked at too. */
+/** Resolves with the first stanza that matches the predicate, which may have been received before this call. */
 function inbox(entity) {
   const waiting = new Set();
   const seen = [];
@@ -87,9 +87,9 @@ const carbon = await b.first(
 if (carbon.attrs.from !== `${user}@${domain}`) fail(`carbon ${carbon}`);
 done("carbon");
 
-// The laptop stops reading; what the other one sends it meanwhile must come after the stream is resumed.
+// The laptop stops reading; stanzas that are sent to it meanwhile must arrive after the stream is resumed.
 const resumed = new Promise((resolve) => a.entity.streamManagement.on("resumed", resolve));
-const wire = a.entity.socket.socket; // below the library's own stream, TLS
+const wire = a.entity.socket.socket; // the TLS socket below the library's stream
 wire.pause();
 await b.entity.send(say(peer, `tell ${a.address}`));
 await b.first(text("you said: told"));

@@ -1,4 +1,5 @@
-// node manifests.mjs < YAML > TypeScript: objects for Kubernetes, as its compiler checks them against their types.
+// Converts Kubernetes objects to TypeScript, so that the compiler checks them against their types.
+// Usage: node manifests.mjs < YAML > TYPESCRIPT
 import { readFileSync } from 'node:fs';
 import { parseAllDocuments } from 'yaml';
 

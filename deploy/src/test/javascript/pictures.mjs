@@ -1,4 +1,4 @@
-// Takes the pictures of docs/pictures that show people joining a call; the machine needs fonts for Chinese. Usage, while
+// Takes the screenshots in docs/pictures that show users joining a call; the machine needs fonts for Chinese. Usage, while
 // deploy/quickstart runs:
 // node pictures.mjs https://127.0.0.1:8443/join 1000 ../../../../docs/pictures
 import { launch, visitor } from "./chromium.mjs";
@@ -10,7 +10,7 @@ const PEOPLE = [["Amina Sorel", "#35566b", "#c98f6b", "#23323d"], ["陳怡安", 
 
 const browser = await launch();
 
-/** Somebody whose camera gives a drawing. */
+/** Opens the page of a participant whose camera shows a drawing. */
 async function person(number, how) {
   const context = await visitor(browser, how);
   await context.addInitScript(([, wall, skin, hair]) => {
@@ -45,7 +45,7 @@ async function person(number, how) {
 }
 
 const take = async (page, name) => {
-  await page.waitForTimeout(2500); // until all is drawn anew
+  await page.waitForTimeout(2500); // until the page is redrawn
   await page.screenshot({ path: `${directory}/${name}.png` });
 };
 

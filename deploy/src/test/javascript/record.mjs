@@ -1,16 +1,16 @@
-// What a guest's browser gets during a call. It runs in the page, before the page's own scripts.
+// Records what a guest's browser receives during a call. This code runs in the page, before the page's own scripts.
 
 /**
- * `seen` is what came, each with its time: `media` with the bytes of sound and picture, all in all, ten times a second, `relays` when they
- * take others, and what the server and the page told. `got()` is what is there now.
+ * `seen` lists timestamped events: `media` with the total bytes of audio and video, ten times a second; `relays` when the relays
+ * change; and changes of the session and the page. `got()` returns the current media statistics.
  *
- * @param {string} credential in place of the one that the page was given for the relays
+ * @param {string} credential replaces the relay password that the page received
  */
 export function record(credential) {
   const seen = [], connections = [];
   const note = (...what) => seen.push([Date.now(), ...what]);
 
-  // The page keeps its connections to itself.
+  // The page does not expose its connections, so their constructor is intercepted.
   window.RTCPeerConnection = class extends RTCPeerConnection {
     constructor(how) {
       super(credential ? { ...how, iceServers: how.iceServers.map((each) => ({ ...each, credential })) } : how);
@@ -19,7 +19,7 @@ export function record(credential) {
     }
   };
 
-  // Browsers without a graphics processor are busy with large pictures.
+  // Large video frames would overload a browser without a graphics processor.
   const ask = MediaDevices.prototype.getUserMedia;
   MediaDevices.prototype.getUserMedia = function ({ audio, video }) {
     return ask.call(this, { audio, video: video && { width: 160, height: 120, frameRate: 10 } });

@@ -1,4 +1,4 @@
-"""A login of slixmpp as its users write it: without a word about mechanisms. Says what it has come to, a line a step."""
+"""Logs in with slixmpp as applications do, without selecting a SASL mechanism. Prints one line per completed step."""
 
 import asyncio
 import os
@@ -32,7 +32,7 @@ class Conversation(slixmpp.ClientXMPP):
 
 host, port, jid, friend, trusted = sys.argv[1:]
 client = Conversation(jid, os.environ["PASSWORD"], friend)
-# The node has made its certificate itself, so it is all that is trusted; it has to be for the domain all the same.
+# Trust only the node's self-signed certificate. The certificate must still be valid for the domain.
 client.ca_certs = pathlib.Path(trusted)
 client.add_event_handler("ssl_invalid_chain", lambda error: sys.exit(f"FAILED certificate {error}"))
 client.connect((host, int(port)))

@@ -59,9 +59,9 @@ final class AcmeIT {
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> node + " shows what was issued:\n" + cluster.node(1).tail(),
+                    () -> node + " presents the issued certificate:\n" + cluster.node(1).tail(),
                     () -> isTrusted(client, node, node.clientPort(), TestCluster.DOMAIN));
-            assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "browsers get it, too");
+            assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "the HTTPS port presents it too");
             assertFalse(isTrusted(client, node, node.clientPort(), "other.test"));
         }
         String log = pebble.log();

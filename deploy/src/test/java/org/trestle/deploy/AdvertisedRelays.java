@@ -78,7 +78,7 @@ final class AdvertisedRelays {
      */
     List<Service> await(int count) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
-        return Await.until(Await.TIMEOUT, () -> count + " relays are told, not only " + last, () -> {
+        return Await.until(Await.TIMEOUT, () -> count + " relays are advertised; found only " + last, () -> {
             last.set(ask().stream()
                     .filter(service ->
                             service.type().equals("turn") && service.transport().equals("tcp"))
@@ -90,7 +90,7 @@ final class AdvertisedRelays {
     /** Polls until the server advertises a TLS relay at this address. */
     Service awaitSecured(String host, int port) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
-        return Await.until(Await.TIMEOUT, () -> "turns at " + host + ":" + port + " is told, not only " + last, () -> {
+        return Await.until(Await.TIMEOUT, () -> "turns at " + host + ":" + port + " is advertised; found only " + last, () -> {
             last.set(ask());
             return last.get().stream()
                     .filter(service ->

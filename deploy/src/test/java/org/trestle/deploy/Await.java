@@ -25,7 +25,7 @@ public final class Await {
                 return answer;
             }
             if (System.nanoTime() > end) {
-                throw new AssertionError("after " + limit.toMillis() + " ms still not: " + what.get());
+                throw new AssertionError("after " + limit.toMillis() + " ms, this is still not true: " + what.get());
             }
             LockSupport.parkNanos(BETWEEN_NANOS);
         }

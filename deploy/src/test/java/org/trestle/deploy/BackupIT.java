@@ -94,7 +94,7 @@ final class BackupIT {
 
         String bundle = bundle();
         for (NodeProcess node : cluster.nodes()) {
-            assertTrue(bundle.contains("\n" + node.name() + "/machine.txt\n"), "the bundle tells of " + node);
+            assertTrue(bundle.contains("\n" + node.name() + "/machine.txt\n"), "the bundle includes " + node);
             String key =
                     Files.readAllLines(node.directory().resolve("tls/self.key")).get(1);
             assertFalse(bundle.contains(key), "a key of " + node);

@@ -86,7 +86,7 @@ final class ChartTest {
                 "configuration=trestle.web.monitors = [\"10.0.0.0/8\"]"));
         assertValid(full);
         assertTrue(full.contains("calls-4.calls-nodes.conferencing.svc"), full);
-        assertFalse(full.contains("kind: Secret"), "the certificate is there already");
+        assertFalse(full.contains("kind: Secret"), "the certificate already exists");
         assertTrue(full.contains("proxy-protocol { client = [\"10.0.128.0/24\"], "), full);
         assertTrue(full.contains("node.public-name = \"xmpp.example.com\""), full);
         assertTrue(full.contains("externalTrafficPolicy: Local"), full);

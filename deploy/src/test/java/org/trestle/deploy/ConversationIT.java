@@ -189,7 +189,7 @@ final class ConversationIT {
         }
         bob.awaitBody("number 199");
         for (int i = 0; i < 200; i++) {
-            assertEquals(1, bob.count("number " + i), "each once");
+            assertEquals(1, bob.count("number " + i), "each message arrives once");
         }
     }
 
@@ -274,8 +274,8 @@ final class ConversationIT {
         assertEquals(
                 "somebody@cb2.trestle.test/x",
                 String.valueOf(alice.awaitBody("bridge to person").getFrom()));
-        assertEquals(1, cb1.received().size(), "only what is its own: " + cb1.received());
-        assertEquals(1, cb2.received().size(), "only what is its own: " + cb2.received());
+        assertEquals(1, cb1.received().size(), "a bridge receives only its own stanzas: " + cb1.received());
+        assertEquals(1, cb2.received().size(), "a bridge receives only its own stanzas: " + cb2.received());
     }
 
     @Test
@@ -323,8 +323,8 @@ final class ConversationIT {
         TestComponent newer = closing.add(bridge(2, "cb4", secret));
         cb2.message("cb4.trestle.test", "m1", "first");
         newer.awaitText("first");
-        assertTrue(older.open(), "the older one stands by");
-        assertTrue(older.received().isEmpty(), "and receives nothing: " + older.received());
+        assertTrue(older.open(), "the older connection is the standby");
+        assertTrue(older.received().isEmpty(), "the standby receives nothing: " + older.received());
         newer.close();
         Await.untilTrue(Await.TIMEOUT, () -> "delivery moves to the standby", () -> {
             try {

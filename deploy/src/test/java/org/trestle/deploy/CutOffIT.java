@@ -131,7 +131,7 @@ final class CutOffIT {
             cluster.awaitHealthy();
             try (TestClient later = TestClient.login(others.get(1), "bob", "bob's password", "phone")) {
                 awaitEach("from alice, delivered, stored or returned", sent, bob, later, alice);
-                awaitEach("from bob, taken by " + cutOff + " and delivered", taken, alice);
+                awaitEach("from bob, accepted by " + cutOff + " and delivered", taken, alice);
             }
         }
     }
@@ -161,6 +161,6 @@ final class CutOffIT {
                 });
         found.retainAll(wanted);
         int twice = found.size() - new HashSet<>(found).size();
-        assertTrue(twice <= TWICE, twice + " came twice of " + wanted.size() + " " + what);
+        assertTrue(twice <= TWICE, twice + " duplicates among " + wanted.size() + " " + what);
     }
 }

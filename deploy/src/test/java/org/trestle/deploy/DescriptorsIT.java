@@ -93,9 +93,9 @@ final class DescriptorsIT {
         // descriptors again.
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "each time is over:\n" + node.tail(),
+                () -> "every descriptor shortage has ended:\n" + node.tail(),
                 () -> logged(EXHAUSTED) == logged(TAKEN_AGAIN));
-        assertTrue(logged(EXHAUSTED) <= 2 * BEYOND, () -> "said once each time:\n" + node.tail());
+        assertTrue(logged(EXHAUSTED) <= 2 * BEYOND, () -> "each shortage is logged once:\n" + node.tail());
     }
 
     private int logged(String words) {

@@ -103,7 +103,7 @@ final class DoctorIT {
         String jid = "cb1." + TestCluster.DOMAIN;
         try {
             closing.add(TestComponent.connect(cluster.components(1), jid, others));
-            throw new AssertionError("the secret of another call bridge was taken");
+            throw new AssertionError("the secret of another call bridge was accepted");
         } catch (IOException refused) {
             awaitFirstCause(node, "cb3");
         }

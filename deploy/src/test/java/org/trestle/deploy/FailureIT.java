@@ -180,7 +180,7 @@ final class FailureIT {
         cb2.message("cb1.trestle.test", "m1", "before");
         active.awaitText("before");
         lost.kill();
-        Await.untilTrue(Await.TIMEOUT, () -> "the standby receives", () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "the standby receives stanzas", () -> {
             try {
                 cb2.message("cb1.trestle.test", "m2", "after");
             } catch (IOException gone) {
@@ -201,7 +201,7 @@ final class FailureIT {
         leader.thaw();
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "the old leader follows: " + cluster.status(leader),
+                () -> "the old leader becomes a follower: " + cluster.status(leader),
                 () -> leader.state().equals("FOLLOWER"));
         cluster.awaitHealthy();
         cluster.awaitJournalEntry(leader, "paused");
@@ -228,9 +228,9 @@ final class FailureIT {
         String bridgeEnd = cb1.awaitEnd(Await.TIMEOUT);
         assertTrue(clientEnd.contains("system-shutdown"), clientEnd);
         assertTrue(bridgeEnd.startsWith("system-shutdown"), bridgeEnd);
-        assertTrue(bridgeEnd.contains("lost quorum"), "the reason in words: " + bridgeEnd);
+        assertTrue(bridgeEnd.contains("lost quorum"), "the error has an explanation: " + bridgeEnd);
         assertEquals("NO QUORUM", isolated.state());
-        String status = Await.until(Await.TIMEOUT, () -> "the words for it: " + cluster.status(isolated), () -> {
+        String status = Await.until(Await.TIMEOUT, () -> "the status explains the state: " + cluster.status(isolated), () -> {
             String now = cluster.status(isolated);
             return now.contains("1 of 3 up; needs 1 more") ? now : null;
         });

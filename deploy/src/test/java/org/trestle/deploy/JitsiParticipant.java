@@ -153,7 +153,7 @@ final class JitsiParticipant implements AutoCloseable {
 
     private String handle(String frame) {
         if (frame.startsWith("<stream:error") || frame.startsWith("<close") || frame.startsWith("<fail")) {
-            throw new AssertionError("the meeting is lost: " + frame);
+            throw new AssertionError("the participant lost its meeting: " + frame);
         } else if (frame.startsWith("<r ")) {
             write("<a" + SM + " h='" + received + "'/>");
         } else if (STANZA.matcher(frame).lookingAt()) {

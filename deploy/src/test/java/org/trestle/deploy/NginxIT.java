@@ -95,7 +95,7 @@ final class NginxIT {
 
     @Test
     @Order(1)
-    void aDrainedNodeLosesNoSessionAndAttractsNoNewcomer() throws Exception {
+    void aDrainedNodeLosesNoSessionAndGetsNoNewClients() throws Exception {
         NodeProcess first = nodeOfParticipants();
         int resumptions = ann.resumptions();
         first.command("node", "drain", "--wait", "90");
@@ -143,7 +143,7 @@ final class NginxIT {
     /** The node stays reachable for nginx and the focus, but loses the other nodes. */
     @Test
     @Order(4)
-    void aFencedNodeLetsItsMeetingMoveOn() throws Exception {
+    void aMeetingOnAFencedNodeFailsOver() throws Exception {
         assumeTrue(network != null, "a partition needs network namespaces");
         NodeProcess fenced = nodeOfParticipants();
         int number = cluster.nodes().indexOf(fenced) + 1;
@@ -181,7 +181,7 @@ final class NginxIT {
     /** Waits for a message that is sent after this call. */
     private void assertMeetingContinues() {
         int count = output.size() + 1;
-        Await.untilTrue(Await.TIMEOUT, () -> "everybody has " + count + " messages; nginx says: " + nginx.log(), () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "every participant has " + count + " messages; the log of nginx: " + nginx.log(), () -> {
             assertEquals(List.of(), focus.faults(), "the focus");
             assertEquals(List.of(), ann.faults(), "ann");
             assertEquals(List.of(), bob.faults(), "bob");

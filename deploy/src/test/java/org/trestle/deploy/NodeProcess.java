@@ -182,7 +182,7 @@ public final class NodeProcess {
 
     /** Waits until the console answers. */
     void awaitConsole() {
-        Await.untilTrue(START_LIMIT, () -> name + " answers; it says:\n" + tail(), () -> {
+        Await.untilTrue(START_LIMIT, () -> name + " responds; its log:\n" + tail(), () -> {
             if (!alive()) {
                 throw new AssertionError(name + " ended:\n" + tail());
             }
@@ -219,7 +219,7 @@ public final class NodeProcess {
     long pid() {
         Process started = process;
         if (started == null) {
-            throw new IllegalStateException(name + " does not run");
+            throw new IllegalStateException(name + " is not running");
         }
         return started.pid();
     }
@@ -236,7 +236,7 @@ public final class NodeProcess {
 
     /** Runs a command that lists cluster state, and retries while the node reports that its state may be stale. */
     String list(String... words) {
-        return Await.until(Await.TIMEOUT, () -> name + " lists what all know: " + tryCommand(words), () -> {
+        return Await.until(Await.TIMEOUT, () -> name + " lists up-to-date state: " + tryCommand(words), () -> {
             String output = command(words);
             // Older releases word the warning about stale data differently.
             return output.contains("showing its last known state") || output.contains("this is what it knew last")
@@ -269,7 +269,7 @@ public final class NodeProcess {
     }
 
     String awaitLogged(String regex, Duration limit) {
-        return Await.until(limit, () -> name + " logs " + regex + "; it says:\n" + tail(), () -> {
+        return Await.until(limit, () -> name + " logs " + regex + "; its log:\n" + tail(), () -> {
             List<String> found = logged(regex);
             return found.isEmpty() ? null : found.get(found.size() - 1);
         });
@@ -316,7 +316,7 @@ public final class NodeProcess {
         }
         if (!started.waitFor(60, TimeUnit.SECONDS)) {
             started.destroyForcibly();
-            throw new AssertionError(name + " does not end:\n" + tail());
+            throw new AssertionError(name + " does not exit:\n" + tail());
         }
         RUNNING.remove(started);
         process = null;

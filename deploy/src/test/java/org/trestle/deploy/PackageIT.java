@@ -120,8 +120,8 @@ final class PackageIT {
         }
 
         runInside("dpkg", "-r", "trestle");
-        assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "programs are gone");
-        assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "data stays");
+        assertFalse(Files.exists(machine.resolve("usr/lib/trestle")), "the programs are removed");
+        assertTrue(Files.exists(machine.resolve("var/lib/trestle/cluster")), "the data is kept");
         runInside("cp", "-a", "/var/lib/trestle", "/srv/its data");
         runInside("dpkg", "-P", "trestle");
         assertFalse(Files.exists(machine.resolve("var/lib/trestle")));
@@ -208,7 +208,7 @@ final class PackageIT {
         closing.add(() -> client.destroyForcibly().waitFor());
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "alice is let in: " + read(heard),
+                () -> "alice can log in: " + read(heard),
                 () -> read(heard).contains("<success"));
     }
 
@@ -268,7 +268,7 @@ final class PackageIT {
                 .redirectOutput(log)
                 .start();
         closing.add(() -> node.destroyForcibly().waitFor());
-        Await.untilTrue(Await.TIMEOUT.multipliedBy(3), () -> "the node is ready; it says:\n" + read(log), () -> {
+        Await.untilTrue(Await.TIMEOUT.multipliedBy(3), () -> "the node is ready; its log:\n" + read(log), () -> {
             assertTrue(node.isAlive(), () -> read(log));
             return read(log).contains("READY");
         });
@@ -286,6 +286,6 @@ final class PackageIT {
     private static void stop(Process node) throws InterruptedException {
         node.destroy();
         assertTrue(node.waitFor(60, TimeUnit.SECONDS));
-        assertEquals(143, node.exitValue(), "which the unit takes for success");
+        assertEquals(143, node.exitValue(), "the exit status that the unit treats as success");
     }
 }

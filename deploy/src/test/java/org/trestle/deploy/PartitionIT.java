@@ -59,12 +59,12 @@ final class PartitionIT {
                     () -> cutOff.state().equals("NO QUORUM"));
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> cutOff + " says so: " + cluster.status(cutOff),
+                    () -> cutOff + " reports the lost quorum: " + cluster.status(cutOff),
                     () -> cluster.status(cutOff).contains("1 of 3 up; needs 1 more"));
             next.commandWithInput("x\n", "xmpp", "user", "add", "during@trestle.test", "--password-file", "-");
             AdminSocket.Answer refused = AdminSocket.execute(
                     cutOff.directory(), "x\n", "xmpp", "user", "add", "minority@trestle.test", "--password-file", "-");
-            assertTrue(refused != null && !refused.succeeded(), "the minority changes nothing: " + refused);
+            assertTrue(refused != null && !refused.succeeded(), "the minority accepts no changes: " + refused);
             Await.untilTrue(
                     Await.TIMEOUT,
                     () -> "the majority ends the sessions of the lost node",
@@ -78,7 +78,7 @@ final class PartitionIT {
                 cluster.awaitJournalEntry(cutOff, "lost its quorum");
                 bob.message(alice.jid(), "after healing");
                 alice.awaitBody("after healing");
-                assertTrue(alice.open(), "the returning node takes nobody's Jid back");
+                assertTrue(alice.open(), "the returning node does not reclaim any JID");
             }
             before.cut();
         }
@@ -108,7 +108,7 @@ final class PartitionIT {
         cluster.awaitHealthy();
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "no link that its node has given up stays open at the other one",
+                () -> "every link that one node has closed is also closed on the other node",
                 () -> links("sport") == links("dport"));
     }
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 final class PrepareIT {
     @Test
-    void aNodeTakesItsClassesFromTheFile() throws Exception {
+    void aNodeLoadsItsClassesFromTheArchive() throws Exception {
         Path directory = Files.createTempDirectory("trestle-it-");
         NodeProcess node = new NodeProcess(
                 directory.resolve("n1"),

@@ -84,7 +84,7 @@ final class Profanity implements AutoCloseable {
 
     void awaitEnd() throws InterruptedException {
         if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-            throw new AssertionError("profanity does not end:\n" + tail());
+            throw new AssertionError("profanity does not exit:\n" + tail());
         }
     }
 

@@ -80,7 +80,7 @@ final class QuickstartTest {
     }
 
     @Test
-    void endsAtOnceWhenItIsInterrupted() throws Exception {
+    void exitsImmediatelyWhenInterrupted() throws Exception {
         Process quickstart = start("--base-port", "47122");
         BufferedReader out = quickstart.inputReader(UTF_8);
         StringBuilder output = new StringBuilder();
@@ -100,7 +100,7 @@ final class QuickstartTest {
     }
 
     @Test
-    void endsWhatItHasStartedWhenANodeDoesNotJoin() throws Exception {
+    void stopsItsProcessesWhenANodeFailsToJoin() throws Exception {
         program(root.resolve("deploy/target/trestle/bin/xmpp"), ALONE);
         Process quickstart = start("--base-port", "47132", "--detach");
         String output = new String(quickstart.getInputStream().readAllBytes(), UTF_8);

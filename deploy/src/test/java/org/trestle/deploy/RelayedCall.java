@@ -73,7 +73,7 @@ public final class RelayedCall implements AutoCloseable {
     private static byte[] value(StunMessage message, int attribute) {
         byte[] value = message.value(attribute);
         if (value == null) {
-            throw new AssertionError("the answer lacks the attribute " + attribute);
+            throw new AssertionError("the response lacks the attribute " + attribute);
         }
         return value;
     }

@@ -28,7 +28,7 @@ final class ReleaseIT {
     void requireRelease() throws IOException {
         assumeTrue(
                 Files.exists(TARGET.resolve("image")),
-                "skipped: there is no release to look at; \"mvn verify -Prelease\" makes one, as .ci/run does");
+                "skipped: there are no release artifacts; \"mvn verify -Prelease\" builds them, as .ci/run does");
         folder = Files.createTempDirectory("trestle-it-");
         closing.add(() -> TestCluster.delete(folder));
     }
@@ -53,7 +53,7 @@ final class ReleaseIT {
     void buildIsReproducible() throws Exception {
         assumeTrue(
                 Shell.tryRun("git", "rev-parse", "--show-toplevel").exit() == 0,
-                "skipped: git does not know these sources, and says which they are");
+                "skipped: the sources are not in a git checkout, which is needed to list them");
         Path other = folder.resolve("another place");
         String others = "export TZ=Asia/Tokyo LC_ALL=C; exec \"$@\"";
         String jmods = "-Djmods=" + System.getProperty("trestle.jmods", "");
@@ -97,7 +97,7 @@ final class ReleaseIT {
                 .start();
         closing.add(() -> Shell.tryRun(with(runc, "delete", "--force", name)));
 
-        Await.untilTrue(Await.TIMEOUT, () -> "the container is ready; it says:\n" + read(log), () -> {
+        Await.untilTrue(Await.TIMEOUT, () -> "the container is ready; its log:\n" + read(log), () -> {
             assertTrue(container.isAlive(), () -> read(log));
             return read(log).contains("READY");
         });

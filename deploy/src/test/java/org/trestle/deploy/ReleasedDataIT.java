@@ -112,7 +112,7 @@ final class ReleasedDataIT {
             dave.awaitBody("wait for me — ünïcode");
             dave.awaitBody("welcome back");
             try (TestClient renamed = TestClient.login(nodes.get(0), "dave", "dave-pw", "r")) {
-                assertNotEquals(dave.jid(), renamed.jid(), "a taken resource is renamed");
+                assertNotEquals(dave.jid(), renamed.jid(), "a resource that is in use is renamed");
             }
         }
         try (TestClient carol = TestClient.login(nodes.get(2), "carol", "pässwörd carol", "r")) {

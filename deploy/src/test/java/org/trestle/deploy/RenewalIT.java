@@ -65,7 +65,7 @@ final class RenewalIT {
     }
 
     @Test
-    void aRenewedCertificateIsShownAndNobodyIsInterrupted() throws Exception {
+    void aRenewedCertificateIsPresentedWithoutInterruptingClients() throws Exception {
         TestClient alice = closing.add(TestClient.login(node, "alice", "alice's", "a"));
         assertShown("one");
         renew("two", "two");
@@ -79,7 +79,7 @@ final class RenewalIT {
         assertShown("two");
         assertTrue(node.command("xmpp", "alarms").contains("the node's certificate is not renewed"));
         renew("three", "three");
-        Await.untilTrue(Await.TIMEOUT, () -> "the third one is shown", () -> isShown("three"));
+        Await.untilTrue(Await.TIMEOUT, () -> "the third certificate is presented", () -> isShown("three"));
 
         alice.message(alice.jid(), "still here");
         alice.awaitBody("still here");

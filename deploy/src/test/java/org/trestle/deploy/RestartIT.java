@@ -77,12 +77,12 @@ final class RestartIT {
             // The last node serves until its lease expires but cannot commit anything, so it does not acknowledge
             // Alice's message.
             alice.messageWithId("bob@trestle.test", "taken over");
-            assertTrue(PingManager.getInstanceFor(alice.connection()).pingMyServer(), "it has come before this");
+            assertTrue(PingManager.getInstanceFor(alice.connection()).pingMyServer(), "the node has received the message before the ping");
             cluster.node(3).stop();
-            assertTrue(Files.exists(cluster.node(3).directory().resolve("cluster/held")), "it is on the disk");
+            assertTrue(Files.exists(cluster.node(3).directory().resolve("cluster/held")), "the message is saved on disk");
         }
         for (NodeProcess node : cluster.nodes()) {
-            assertEquals(List.of(), openToOthers(node.directory()), "only its owner may read what a node wrote");
+            assertEquals(List.of(), openToOthers(node.directory()), "a node's files are readable only by their owner");
         }
         startAll();
         assertEquals(users, users());
@@ -91,7 +91,7 @@ final class RestartIT {
         try (TestClient bob = TestClient.login(cluster.node(1), "bob", "bob's password", "r")) {
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> "bob has it: " + bob.ids(),
+                    () -> "bob has received the message: " + bob.ids(),
                     () -> bob.ids().contains("taken over"));
         }
     }
@@ -113,7 +113,7 @@ final class RestartIT {
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> node + " knows all",
+                    () -> node + " has the complete state",
                     () -> node.list("xmpp", "user", "list")
                                     .lines()
                                     .filter(line -> line.startsWith("user"))
@@ -135,7 +135,7 @@ final class RestartIT {
         Files.createDirectories(wiped.directory());
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "the others see it down: " + cluster.status(member),
+                () -> "the other nodes report it as down: " + cluster.status(member),
                 () -> cluster.status(member).contains("2 of 3 up"));
         wiped.start();
         wiped.awaitConsole();
@@ -144,8 +144,8 @@ final class RestartIT {
         assertNotEquals(before, identity(wiped), "an identity does not outlive its log");
         for (NodeProcess node : cluster.nodes()) {
             List<String> peers = TestCluster.peers(cluster.status(node));
-            assertEquals(3, peers.stream().distinct().count(), "nobody twice: " + peers);
-            assertEquals(3, peers.size(), "no ghosts: " + peers);
+            assertEquals(3, peers.stream().distinct().count(), "no duplicate member: " + peers);
+            assertEquals(3, peers.size(), "no stale member: " + peers);
         }
         works();
         TestClient.login(wiped, "user42", "password-42", "r").close();

@@ -50,7 +50,7 @@ final class RestartTraffic implements AutoCloseable {
         }
         bridges.connect();
         Await.untilTrue(
-                Await.TIMEOUT, () -> "all are there", () -> people.stream().allMatch(ChatTrafficClient::ready));
+                Await.TIMEOUT, () -> "all clients are connected", () -> people.stream().allMatch(ChatTrafficClient::ready));
         bridges.send(EVERY_MILLIS);
         timer.scheduleAtFixedRate(this::write, 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -72,7 +72,7 @@ final class RestartTraffic implements AutoCloseable {
 
     /** Retries while the previous node is still marked as draining. Older releases word that refusal differently. */
     static void drain(NodeProcess node) {
-        Await.until(Await.TIMEOUT, () -> node.name() + " is emptied", () -> {
+        Await.until(Await.TIMEOUT, () -> node.name() + " is drained", () -> {
             AdminSocket.Answer answer = node.tryCommand("node", "drain", "--wait", "90");
             boolean early = answer != null
                     && !answer.succeeded()
@@ -95,13 +95,13 @@ final class RestartTraffic implements AutoCloseable {
                 () -> "everything has arrived: " + letters.count() + " " + letters.missing(),
                 () -> letters.count().missing() == 0 && lost() == 0);
         MessageTracker.Count count = letters.count();
-        System.out.println(what + ": " + count + "; the longest way of a message took "
+        System.out.println(what + ": " + count + "; the highest latency of a message was "
                 + letters.longest().toMillis() + " ms, of a stanza between call bridges "
                 + bridges.exchanges().stream()
                         .mapToLong(MessageFlow::longestMillis)
                         .max()
                         .orElse(0) + " ms");
-        assertTrue(count.delivered() > 100L * PEOPLE.size(), "people wrote: " + count);
+        assertTrue(count.delivered() > 100L * PEOPLE.size(), "users sent messages: " + count);
         for (MessageFlow exchange : bridges.exchanges()) {
             assertTrue(exchange.deliveredCount() > 0);
         }

@@ -59,7 +59,7 @@ final class RollingIT {
         }
         AdminSocket.Answer doctor = node.tryCommand("doctor");
         assertNotNull(doctor);
-        assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall is blamed: " + doctor.text());
+        assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall problem is reported: " + doctor.text());
     }
 
     /** An existing allocation keeps the drain from completing during the check. */
@@ -77,7 +77,7 @@ final class RollingIT {
                                 .anyMatch(other -> other != node
                                         && other.address().equals(alternate.getHostString())
                                         && other.turnPort() == alternate.getPort()),
-                        () -> "sent to " + alternate);
+                        () -> "redirected to " + alternate);
             }
         }
     }

@@ -94,7 +94,7 @@ final class SinttestIT {
             TreeSet<String> again = new TreeSet<>(listed);
             again.removeAll(passed);
             String tests = String.join(",", tests(again, results));
-            System.out.println("[sinttest] once more, with new accounts, because of races in Smack: " + tests);
+            System.out.println("[sinttest] retrying with new accounts because of races in Smack: " + tests);
             results = run(tests);
             passed.addAll(passed(results));
         }

@@ -152,7 +152,7 @@ final class SoakIT {
     /** Waits until all users have reconnected and received their pending messages. */
     private void settle() {
         Await.untilTrue(
-                Await.TIMEOUT, () -> "all are back", () -> people.stream().allMatch(ChatTrafficClient::ready));
+                Await.TIMEOUT, () -> "all nodes have recovered", () -> people.stream().allMatch(ChatTrafficClient::ready));
         long end = System.nanoTime() + Await.TIMEOUT.toNanos() / 2;
         Await.untilTrue(
                 Await.TIMEOUT,
@@ -232,7 +232,7 @@ final class SoakIT {
         }
         assertEquals(0, lostWrites, "acknowledged commands that a node does not have");
         assertEquals(0, differences, "nodes whose state differs");
-        assertTrue(count.acknowledged() > 5L * happened, "people write: " + count);
+        assertTrue(count.acknowledged() > 5L * happened, "users send messages: " + count);
         assertEquals(List.of(), avoidable, "acknowledged messages that are neither delivered nor returned");
     }
 }

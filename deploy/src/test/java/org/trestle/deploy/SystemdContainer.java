@@ -35,7 +35,7 @@ final class SystemdContainer implements AutoCloseable {
         SystemdContainer booted = new SystemdContainer(process, log);
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "systemd runs; it says:\n" + booted.output(),
+                () -> "systemd is running; its output:\n" + booted.output(),
                 () -> !process.isAlive() || booted.isUp());
         if (!process.isAlive()) {
             SkipPolicy.skipPart("systemd-boot", "systemd does not start in a container here: " + booted.output());

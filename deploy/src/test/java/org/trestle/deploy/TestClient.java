@@ -199,7 +199,7 @@ final class TestClient implements AutoCloseable {
     <T extends Stanza> T await(String what, Class<T> kind, Predicate<T> wanted) {
         return Await.until(
                 Await.TIMEOUT,
-                () -> user() + " receives " + what + "; it has " + received,
+                () -> user() + " receives " + what + "; received: " + received,
                 () -> received.stream()
                         .filter(kind::isInstance)
                         .map(kind::cast)

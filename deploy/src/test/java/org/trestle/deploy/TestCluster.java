@@ -85,7 +85,7 @@ final class TestCluster implements AutoCloseable {
     /** Waits until every node is ready and reports three of three nodes up, three peers and a leader. */
     void awaitHealthy() {
         for (NodeProcess node : nodes) {
-            Await.untilTrue(LIMIT, () -> node + " sees three: " + status(node) + node.tail(), () -> {
+            Await.untilTrue(LIMIT, () -> node + " reports three nodes up: " + status(node) + node.tail(), () -> {
                 String status = status(node);
                 return status.matches("(?s)State: (LEADER|FOLLOWER)\n.*")
                         && status.contains("3 of 3 up")
@@ -146,7 +146,7 @@ final class TestCluster implements AutoCloseable {
     NodeProcess leaderExcept(NodeProcess except, Duration limit) {
         return Await.until(
                 limit,
-                () -> "another leader than " + except,
+                () -> "a leader other than " + except,
                 () -> nodes.stream()
                         .filter(node ->
                                 node != except && node.alive() && node.state().equals("LEADER"))

@@ -103,7 +103,7 @@ final class TestComponent implements AutoCloseable {
     Received await(String what, Predicate<Received> wanted) {
         return Await.until(
                 Await.TIMEOUT,
-                () -> domain + " receives " + what + "; it has " + received,
+                () -> domain + " receives " + what + "; received: " + received,
                 () -> received.stream().filter(wanted).findFirst().orElse(null));
     }
 

@@ -86,10 +86,10 @@ final class TurnProcess implements AutoCloseable {
     }
 
     void awaitLogged(String text) {
-        Await.untilTrue(START_LIMIT, () -> "the relay logs " + text + "; it says:\n" + output(), () -> {
+        Await.untilTrue(START_LIMIT, () -> "the relay logs " + text + "; its log:\n" + output(), () -> {
             boolean there = lines.stream().anyMatch(line -> line.contains(text));
             if (!there && !process.isAlive()) {
-                throw new AssertionError("the relay ended:\n" + output());
+                throw new AssertionError("the relay exited:\n" + output());
             }
             return there;
         });

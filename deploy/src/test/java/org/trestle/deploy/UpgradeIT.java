@@ -70,15 +70,15 @@ final class UpgradeIT {
             room.join(Resourcepart.from("dave"));
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> "the room is as it was: " + room.getSubject(),
+                    () -> "the room is unchanged: " + room.getSubject(),
                     () -> "stays".equals(room.getSubject()));
         }
         for (NodeProcess node : cluster.nodes()) {
             Set<String> now = readOnlyCommands(node);
-            assertTrue(now.containsAll(before), () -> "what the last release answered, this one does: " + before);
+            assertTrue(now.containsAll(before), () -> "this release answers every command that the last release answered: " + before);
             now.removeAll(before);
             now.removeIf(command -> command.endsWith(" follow")); // This command never exits.
-            System.out.println(node + " answers what is new: " + now);
+            System.out.println(node + " answers the new commands: " + now);
             now.forEach(command -> assertFalse(node.command(command.split(" ")).isEmpty(), command));
         }
     }

@@ -90,7 +90,7 @@ final class WebClientsIT {
         HttpRequest request = HttpRequest.newBuilder(metrics).build();
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "the node knows that the page is gone",
+                () -> "the node has noticed that the page was closed",
                 () -> HTTP.sendAsync(request, HttpResponse.BodyHandlers.ofLines())
                         .join()
                         .body()

@@ -6,7 +6,7 @@ import org.trestle.architecture.ArchitectureRules;
 final class ArchitectureTest {
 
     @Test
-    void keepsTheHouseRules() {
+    void followsTheArchitectureRules() {
         ArchitectureRules.of("org.trestle.turn")
                 .hasNoCycles()
                 .neverSleeps()

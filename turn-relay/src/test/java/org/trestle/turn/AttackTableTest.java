@@ -34,12 +34,12 @@ final class AttackTableTest {
             assertTrue(named.find(), "no test in: " + row);
             do {
                 if (named.group(1).endsWith("IT")) {
-                    assertTrue(isOfDeploy(named.group(1), named.group(2)), named.group() + " is no test of deploy");
+                    assertTrue(isOfDeploy(named.group(1), named.group(2)), named.group() + " is not a test in deploy");
                     continue;
                 }
                 Class<?> tests = classes.get(named.group(1));
                 assertNotNull(tests, named.group() + ": there is no such class");
-                assertTrue(runs(tests, named.group(2)), named.group() + " is no test that runs");
+                assertTrue(runs(tests, named.group(2)), named.group() + " is not an enabled test");
             } while (named.find());
         }
     }

@@ -30,16 +30,16 @@ final class AcceptGuardTest {
 
     private void fails() {
         port.pipeline().fireExceptionCaught(new IOException("Too many open files"));
-        assertFalse(port.config().isAutoRead(), "the port goes on trying");
+        assertFalse(port.config().isAutoRead(), "the port keeps accepting");
     }
 
     private void assertBackoff(Duration rest) {
         port.advanceTimeBy(rest.toMillis() - 1, TimeUnit.MILLISECONDS);
         port.runScheduledPendingTasks();
-        assertFalse(port.config().isAutoRead(), "the port has not rested for " + rest);
+        assertFalse(port.config().isAutoRead(), "the port did not pause for " + rest);
         port.advanceTimeBy(1, TimeUnit.MILLISECONDS);
         port.runScheduledPendingTasks();
-        assertTrue(port.config().isAutoRead(), "the port still rests after " + rest);
+        assertTrue(port.config().isAutoRead(), "the port is still paused after " + rest);
     }
 
     @Test
@@ -74,13 +74,13 @@ final class AcceptGuardTest {
 
     @Test
     void propagatesInternalErrors() {
-        port.pipeline().fireExceptionCaught(new IllegalStateException("a mistake"));
+        port.pipeline().fireExceptionCaught(new IllegalStateException("an internal error"));
         assertThrows(IllegalStateException.class, port::checkException);
         assertTrue(port.config().isAutoRead());
     }
 
     @Test
-    void aListenerAcceptsItsWholeBacklogInOneTurn() throws Exception {
+    void aListenerAcceptsItsWholeBacklogInOneIteration() throws Exception {
         EventLoopGroup group = Transports.group(1, "accept-test");
         CompletableFuture<Integer> firstBatch = new CompletableFuture<>();
         List<Socket> clients = new ArrayList<>();

@@ -29,7 +29,7 @@ final class AdmissionTest {
         Admission.Ticket oldest =
                 Objects.requireNonNull(admission.admit(peer("2001:db8:1:2:ffff::2"), closed::incrementAndGet));
         Admission.Ticket first = Objects.requireNonNull(admission.admit(peer("2001:db8:1:2::1"), () -> {}));
-        assertEquals(1, closed.get(), "it is no other peer");
+        assertEquals(1, closed.get(), "both addresses count as one peer");
         oldest.release();
         assertNotNull(admission.admit(peer("2001:db8:1:3::1"), () -> {}));
         assertNotNull(admission.admit(peer("192.0.2.1"), () -> {}));
@@ -57,14 +57,14 @@ final class AdmissionTest {
         oldest.release();
         assertEquals(2, admission.connections());
         last.authenticated();
-        assertNull(admission.admit(peer("192.0.2.4"), () -> {}), "nobody who is known has to go");
+        assertNull(admission.admit(peer("192.0.2.4"), () -> {}), "an authenticated connection is never displaced");
         assertEquals(1, closed.get());
         assertEquals(1, counters.total(Admission.Event.DISPLACED));
         assertEquals(1, counters.total(Admission.Event.REFUSED_FULL));
     }
 
     @Test
-    void aClosedPortIsEmptyWhenTheLastConnectionIsOver() throws Exception {
+    void aClosedPortIsEmptyWhenItsLastConnectionCloses() throws Exception {
         Admission admission = new Admission(10, 10, new EventCounters<>(Admission.Event.class));
         Admission.Ticket first = Objects.requireNonNull(admission.admit(peer("192.0.2.1"), () -> {}));
         Admission.Ticket second = Objects.requireNonNull(admission.admit(peer("192.0.2.1"), () -> {}));

@@ -30,10 +30,10 @@ final class ServerKeysTest {
         assertEquals("CN=example.net", shown(keys, "example.net"));
         assertEquals("CN=example.com", shown(keys, "example.org"));
         assertEquals("CN=example.com", shown(keys, null));
-        assertEquals("CN=example.net", shown(keys, null, "example.net"), "as the stream header said");
+        assertEquals("CN=example.net", shown(keys, null, "example.net"), "the stream header selects the certificate");
         assertEquals("CN=example.com", shown(keys, null, "example.org"));
         assertEquals(
-                "CN=example.com", shown(keys, "example.org", "example.net"), "the name in the handshake goes first");
+                "CN=example.com", shown(keys, "example.org", "example.net"), "the server name in the handshake takes precedence");
         keys.replace(identity("example.com"), Map.of("bücher.example", identity("xn--bcher-kva.example")));
         assertEquals("CN=xn--bcher-kva.example", shown(keys, "XN--bcher-kva.Example"));
         assertEquals("CN=xn--bcher-kva.example", shown(keys, null, "bücher.example"));

@@ -181,7 +181,7 @@ final class AcmeTest {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!done.getAsBoolean()) {
             if (System.nanoTime() > end) {
-                throw new AssertionError("the authority was asked for " + ca.log);
+                throw new AssertionError("unexpected request to the CA for " + ca.log);
             }
             LockSupport.parkNanos(10_000_000);
         }

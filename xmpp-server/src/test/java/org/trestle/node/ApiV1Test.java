@@ -206,7 +206,7 @@ final class ApiV1Test {
     }
 
     @Test
-    void alarmsOfOtherNodesAreThereToo() throws Exception {
+    void alarmsOfOtherNodesAreIncluded() throws Exception {
         node.status = TestClusterStatuses.three(NodeRole.FOLLOWER, FakeNode.SECOND, true);
         node.remoteAlarms.add(
                 new Alarm(Alarm.BRIDGE_REFUSED, "cb1", "error", "cb1 cannot connect", "give it the secret"));

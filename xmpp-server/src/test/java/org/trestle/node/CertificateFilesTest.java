@@ -89,7 +89,7 @@ final class CertificateFilesTest {
         assertArrayEquals(
                 PemText.write(turn.holder()), installed(node.state().turn().certificate()));
         succeeds("xmpp certs privkey.key a/fullchain.pem root.crt");
-        assertArrayEquals(requested, node.files().read("privkey.key"), "its only copy");
+        assertArrayEquals(requested, node.files().read("privkey.key"), "the only copy of the key is kept");
         shown.setLength(0);
         succeeds("pki list");
         assertEquals(
@@ -141,12 +141,12 @@ final class CertificateFilesTest {
                 "",
                 node.files(),
                 new NodeConfig.Tls(null, null, null),
-                () -> fail("there is one"),
+                () -> fail("a certificate is installed"),
                 new CertificateValidator(ServerTls.Provider.AUTO, null),
                 Instant::now));
         NodeState.Certificate before = Objects.requireNonNull(node.state().certificate());
         ServerIdentity shown = source.read(before);
-        assertNull(source.installRenewed(before, shown, "example.com"), "nothing is new");
+        assertNull(source.installRenewed(before, shown, "example.com"), "nothing has changed");
 
         Issued renewed = live("a", "example.com");
         NodeState.Certificate after = source.installRenewed(before, shown, "example.com");
@@ -170,7 +170,7 @@ final class CertificateFilesTest {
         assertTrue(words.contains("fullchain.pem: it is for other.example, not for example.com"), words);
         Files.delete(folder.resolve("a/fullchain.pem"));
         assertNull(source.installRenewed(after, shown, "example.com"));
-        assertNull(source.problem(), "many delete files that are installed");
+        assertNull(source.problem(), "deleting the source files after installation is not a problem");
     }
 
     /**
@@ -208,20 +208,20 @@ final class CertificateFilesTest {
                 new SimpleMeterRegistry());
         HostedDomain before = hosted();
         files.renew(node.state());
-        assertEquals(before, hosted(), "nothing is new");
+        assertEquals(before, hosted(), "nothing has changed");
 
         Issued older = root.issue(new CertificateSpec("CN=other.example", "other.example")
                 .valid(Duration.ofDays(2), Duration.ofDays(90)));
         write("a/privkey.pem", older.keyPem());
         write("a/fullchain.pem", PemText.write(older.holder()));
         files.renew(node.state());
-        assertEquals(before, hosted(), "another node has a newer one");
+        assertEquals(before, hosted(), "another node has a newer certificate");
 
         Issued newer = root.issue(
                 new CertificateSpec("CN=other.example", "other.example").valid(Duration.ZERO, Duration.ofDays(90)));
         write("a/fullchain.pem", PemText.write(newer.holder()));
         files.renew(node.state());
-        assertEquals("other.example", files.problems().get(0).about(), "the key is still that of another one");
+        assertEquals("other.example", files.problems().get(0).about(), "the key still belongs to another certificate");
         write("a/privkey.pem", newer.keyPem());
         files.renew(node.state());
         assertEquals(List.of(), files.problems());

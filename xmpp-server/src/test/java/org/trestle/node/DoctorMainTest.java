@@ -72,7 +72,7 @@ final class DoctorMainTest {
         assertFirstLine("FAILURE: no node is running in " + data, output);
         assertTrue(output.contains("start it: \"trestle run --config "), output);
         try (Stream<Path> files = Files.list(data)) {
-            assertEquals(0, files.count(), "nothing was made");
+            assertEquals(0, files.count(), "no file was created");
         }
     }
 

@@ -142,7 +142,7 @@ final class DoctorTest {
     void aRecordIsMissing() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp-component.*", ""));
         assertCause("_xmpp-component._tcp.example.com has no SRV record", BRIDGES);
-        assertTrue(runDoctor(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "what to publish");
+        assertTrue(runDoctor(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "the remedy shows the record to publish");
     }
 
     @Test
@@ -237,7 +237,7 @@ final class DoctorTest {
         assertCause("xmpp2: the call bridge cb1 cannot connect", BRIDGES);
         node.localAlarms.add(refused);
         assertTrue(runDoctor(1).startsWith("FAILURE: the call bridge cb1 cannot connect"), runDoctor(1));
-        assertTrue(!runDoctor(1).contains("xmpp2"), "the same trouble is told once");
+        assertTrue(!runDoctor(1).contains("xmpp2"), "the same problem is reported once");
     }
 
     private static String sha1(String text) throws Exception {
@@ -253,11 +253,11 @@ final class DoctorTest {
     }
 
     @Test
-    void twoNodesAreWorseThanOne() throws Exception {
+    void aClusterOfTwoNodesIsReported() throws Exception {
         node.status = with(node.status, node.status.peers().subList(0, 2));
         node.zones.server("10.61.7.53", FakeZones.correctZone(".*xmpp3.*", ""));
         assertCause("this cluster has two voting nodes: losing either one stops both");
-        assertTrue(runDoctor(0).contains("xmpp cluster invite"), "what to type");
+        assertTrue(runDoctor(0).contains("xmpp cluster invite"), "the remedy names a command");
     }
 
     @Test
@@ -302,7 +302,7 @@ final class DoctorTest {
         node.turn.verdict =
                 new RelayProbeResult(Outcome.NOTHING_ARRIVED, "nothing arrived: does a firewall drop UDP?", -1, 0);
         assertCause("nothing arrived", MEDIA);
-        assertTrue(runDoctor(1).contains("24000-29999"), "which ports to open");
+        assertTrue(runDoctor(1).contains("24000-29999"), "the remedy names the ports to open");
         node.turn.verdict = new RelayProbeResult(Outcome.REPLY_LOST, "reply lost: is its public address wrong?", -1, 0);
         assertCause("reply lost", MEDIA);
     }

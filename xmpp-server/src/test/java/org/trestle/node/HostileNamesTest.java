@@ -55,7 +55,7 @@ final class HostileNamesTest {
 
     /** Credentials identify clients by canonical JID, so another spelling must refer to the same client. */
     @Test
-    void areRevokedHoweverTheyAreWritten() throws Exception {
+    void areRevokedInAnySpelling() throws Exception {
         assertTrue(run("turn", "credentials", "revoke", "Alice@Example.COM").contains("alice@example.com"));
         run("turn", "credentials", "revoke", "bob@example.com/phone");
         run("turn", "credentials", "revoke", "CB1.example.com");
@@ -73,7 +73,7 @@ final class HostileNamesTest {
     }
 
     @Test
-    void areShownWithoutEffect() throws Exception {
+    void areDisplayedWithoutControlCharacters() throws Exception {
         node.turn()
                 .shared()
                 .user(new StaticUser(NAME, "secret"))

@@ -124,7 +124,7 @@ final class HostileWebClientsTest {
             assertEquals(
                     200,
                     server.post("/api/login", "user=admin&password=secret").statusCode(),
-                    "small ones need no room");
+                    "small bodies are not charged");
         }
         server.awaitContents(taken -> taken == 0);
         assertEquals("404", status(server.sendRaw(large)));
@@ -167,7 +167,7 @@ final class HostileWebClientsTest {
         assertTrue(node.state().enabled());
         HttpResponse<String> foreign =
                 server.get("/api/v2/xmpp/status", "Cookie", cookie, "Origin", "https://evil.example");
-        assertTrue(foreign.headers().firstValue("access-control-allow-origin").isEmpty(), "nobody else may read it");
+        assertTrue(foreign.headers().firstValue("access-control-allow-origin").isEmpty(), "no other origin may read the response");
         assertEquals(
                 200,
                 server.post(COMMAND, "", "Cookie", cookie, "X-Trestle", "1").statusCode());

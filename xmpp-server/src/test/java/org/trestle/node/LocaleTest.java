@@ -58,7 +58,7 @@ final class LocaleTest {
 
     private void awaitConsole(Process node) throws Exception {
         for (int tries = 0; tries < 600 && !Files.exists(directory.resolve("data/admin.sock")); tries++) {
-            assertTrue(!node.waitFor(200, TimeUnit.MILLISECONDS), () -> "the node ended:\n" + output("log"));
+            assertTrue(!node.waitFor(200, TimeUnit.MILLISECONDS), () -> "the node exited:\n" + output("log"));
         }
     }
 

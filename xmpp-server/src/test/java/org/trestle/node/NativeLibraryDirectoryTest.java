@@ -25,7 +25,7 @@ final class NativeLibraryDirectoryTest {
         assertEquals(data, NativeLibraryDirectory.firstExecutable(List.of(Path.of("/proc"), data)));
         assertNull(NativeLibraryDirectory.firstExecutable(List.of(Path.of("/proc/none"), Path.of("/proc"))));
         try (Stream<Path> left = Files.list(data)) {
-            assertEquals(0, left.count(), "nothing stays behind");
+            assertEquals(0, left.count(), "no file is left behind");
         }
     }
 }

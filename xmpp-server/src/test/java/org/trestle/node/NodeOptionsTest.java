@@ -54,7 +54,7 @@ final class NodeOptionsTest {
     }
 
     @Test
-    void readsWhatTheFileSays() throws Exception {
+    void readsTheValuesInTheFile() throws Exception {
         NodeOptions config = load("""
             trestle {
               data = node1

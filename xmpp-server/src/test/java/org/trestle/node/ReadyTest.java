@@ -19,7 +19,7 @@ import org.trestle.node.shell.ConsoleServer;
 /** Scripts wait for READY in the log and then run their first command immediately. */
 final class ReadyTest {
     @Test
-    void theConsoleListensWhenTheLogSaysReady(@TempDir Path place) throws Exception {
+    void theConsoleListensWhenReadyIsLogged(@TempDir Path place) throws Exception {
         int base = SshConsoleFixture.freePort();
         Path file = Files.writeString(place.resolve("node.conf"), """
                 trestle {
@@ -44,7 +44,7 @@ final class ReadyTest {
         log.addAppender(reader);
         Node node = Node.start(NodeOptions.load(file, null));
         try {
-            assertTrue(listened.get(60, TimeUnit.SECONDS), "the console's socket is there");
+            assertTrue(listened.get(60, TimeUnit.SECONDS), "the console's socket exists");
         } finally {
             node.close();
             log.detachAppender(reader);

@@ -106,7 +106,7 @@ final class SftpAreaTest {
                 ops.open("a.crt", SftpClient.OpenMode.Write, SftpClient.OpenMode.Truncate, SftpClient.OpenMode.Create);
         ops.write(half, 0, new byte[] {9}, 0, 1);
         ops.getSession().close(true);
-        SshConsoleFixture.until("what was half is gone", () -> {
+        SshConsoleFixture.until("the incomplete upload is deleted", () -> {
             try (var files = Files.list(data.resolve("pki"))) {
                 return files.count() == 1;
             } catch (IOException unreadable) {
@@ -128,7 +128,7 @@ final class SftpAreaTest {
         assertRefused(SftpConstants.SSH_FX_PERMISSION_DENIED, () -> ops.mkdir("folder"));
         assertThrows(IOException.class, () -> ops.symLink("link", "/etc/passwd"));
         put(ops, "../node.state", new byte[1]);
-        assertEquals(Set.of("node.state"), names(ops), "nothing is above the area");
+        assertEquals(Set.of("node.state"), names(ops), "a path cannot leave the file store");
         assertFalse(Files.exists(data.resolve("node.state")));
     }
 

@@ -158,7 +158,7 @@ abstract class SharedPortHarness {
 
     static <T> T present(@Nullable T value) {
         if (value == null) {
-            throw new AssertionError("nothing is there");
+            throw new AssertionError("the value is null");
         }
         return value;
     }

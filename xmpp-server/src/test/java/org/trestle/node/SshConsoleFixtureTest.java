@@ -47,11 +47,11 @@ final class SshConsoleFixtureTest {
     void portIsOpenOnlyWhileAnAccountMayLogIn() throws Exception {
         assertFalse(console.isOpen());
         console.people.operator("ops", Role.ADMIN);
-        SshConsoleFixture.until("open for the first account", console::isOpen);
+        SshConsoleFixture.until("the port opens for the first account", console::isOpen);
         ClientSession session = console.logIn("ops", "secret");
         console.people.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
-        SshConsoleFixture.until("closed after the last one", () -> !console.isOpen());
-        SshConsoleFixture.until("who was there has to go", session::isClosed);
+        SshConsoleFixture.until("the port closes after the last account is deleted", () -> !console.isOpen());
+        SshConsoleFixture.until("the session of the deleted account is closed", session::isClosed);
     }
 
     /** An example is an account that a release without SSH created for the web pages. */
@@ -136,7 +136,7 @@ final class SshConsoleFixtureTest {
 
     /** TLS cannot find the keys of certificates once Bouncy Castle is registered as a provider. */
     @Test
-    void theLibraryLeavesTheProvidersOfJavaAlone() throws Exception {
+    void theLibraryDoesNotChangeTheSecurityProviders() throws Exception {
         console.people.operator("ops", Role.ADMIN);
         assertEquals(0, console.type("ops", "xmpp status").exit());
         assertNull(Security.getProvider("BC"));

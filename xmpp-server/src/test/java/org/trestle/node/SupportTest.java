@@ -133,7 +133,7 @@ final class SupportTest {
             assertTrue(texts.containsKey(name), name + " of " + texts.keySet());
         }
         String all = String.join("\n", texts.values());
-        assertTrue(all.contains("alice@example.com"), "addresses stay");
+        assertTrue(all.contains("alice@example.com"), "addresses are not removed");
         for (String secret : secrets) {
             byte[] bytes = secret.getBytes(StandardCharsets.UTF_8);
             for (String form : List.of(

@@ -40,7 +40,7 @@ final class ByteFormatTest {
     }
 
     @Test
-    void aFieldWithAnImpossibleValueIsDamage() {
+    void anInvalidFieldValueIsReportedAsCorruption() {
         UnreadableException damaged = assertThrows(
                 UnreadableException.class, () -> SECOND.read(new byte[] {2, 0}, in -> new NodeId("x" + in.readByte())));
         assertEquals("it is damaged: " + damaged.getCause().getMessage(), damaged.about("it"));

@@ -131,11 +131,11 @@ final class TransportBusTest {
     @Test
     void lostFramesAreRetransmittedOnceAndInOrder() {
         for (int seed = 0; seed < Integer.getInteger("trestle.bus.seeds", 200); seed++) {
-            new TransportBusTest().breaksNowAndThen(seed);
+            new TransportBusTest().survivesIntermittentLinkFailures(seed);
         }
     }
 
-    private void breaksNowAndThen(int seed) {
+    private void survivesIntermittentLinkFailures(int seed) {
         Random random = new Random(seed);
         int count = 400;
         for (int i = 0; i < count; i++) {
@@ -186,7 +186,7 @@ final class TransportBusTest {
             a.bus.send(B, number(i));
             pass(50);
         }
-        assertEquals(List.of(), a.returned, "it may only have been slow");
+        assertEquals(List.of(), a.returned, "the receiver may only have been slow");
         members.ended.add(20L);
         b.epoch = 0;
         pass(100);
@@ -194,7 +194,7 @@ final class TransportBusTest {
         assertEquals(upTo(70).subList(20, 70), a.returned);
         network.heal();
         pass(1000);
-        assertEquals(upTo(20), b.received, "a node that was lost takes nothing more");
+        assertEquals(upTo(20), b.received, "a lost node accepts no more frames");
         assertEquals(50, a.returned.size());
     }
 
@@ -222,10 +222,10 @@ final class TransportBusTest {
         assertEquals(SendResult.UNREACHABLE, a.bus.send(B, number(99)));
         assertEquals(SendResult.SENT, a.bus.sendOrQueue(B, number(1)));
         pass(5000);
-        assertEquals(List.of(), a.returned, "it may decide nothing yet");
+        assertEquals(List.of(), a.returned, "a fenced node returns no frames yet");
         network.heal();
         pass(1000);
-        assertEquals(List.of(), b.received, "and it is not heard");
+        assertEquals(List.of(), b.received, "a fenced node's frames are not received");
         members.runs.put(A, 30L);
         a.epoch = 30;
         pass(100);
@@ -248,11 +248,11 @@ final class TransportBusTest {
         pass(1000);
         assertEquals(List.of(0, 1, 2), b.received);
         assertEquals(List.of(), a.returned);
-        assertEquals(List.of(0), a.had, "it may have been too short a moment to do something with it");
+        assertEquals(List.of(0), a.had, "the receiver may have had no time to process the frame");
     }
 
     @Test
-    void framesThatWerePassedOnAreNotReturned() {
+    void forwardedFramesAreNotReturned() {
         a.bus.send(B, number(0));
         pass(300);
         a.bus.send(B, number(1));
@@ -265,7 +265,7 @@ final class TransportBusTest {
     }
 
     @Test
-    void oldFramesThatWereNotPassedOnAreReturned() {
+    void oldFramesThatWereNotForwardedAreReturned() {
         new End(C);
         network.cut(B, C);
         b.bus.receive((from, frame) -> b.bus.sendOrQueue(C, frame.copy()));
@@ -322,7 +322,7 @@ final class TransportBusTest {
         a.bus.sendOrQueue(B, number(1));
         settled = a.bus.settled(Duration.ofSeconds(1)).toCompletableFuture();
         pass(1100);
-        assertTrue(settled.isDone(), "but not for ever");
+        assertTrue(settled.isDone(), "the wait is bounded");
     }
 
     @Test
@@ -341,7 +341,7 @@ final class TransportBusTest {
         again.epoch = 0;
         again.bus.resume(new HeldFrameStore(directory), Runnable::run);
         pass(1000);
-        assertEquals(List.of(), again.returned, "it does not serve yet");
+        assertEquals(List.of(), again.returned, "the node is not serving yet");
         again.epoch = 50;
         pass(100);
         assertEquals(List.of(0, 1), again.returned);
@@ -350,7 +350,7 @@ final class TransportBusTest {
         End once = new End(A);
         once.bus.resume(new HeldFrameStore(directory), Runnable::run);
         pass(1000);
-        assertEquals(List.of(), once.returned, "once, also when the node is killed then");
+        assertEquals(List.of(), once.returned, "frames are returned only once, even if the node is then killed");
     }
 
     @Test

@@ -52,22 +52,22 @@ final class AppliedIndexReporterTest {
 
     @Test
     void reportsOnDemandButAlwaysToMembersThatNeverAsk() {
-        assertEquals(List.of("2f 5", "3f 5"), reportsAt(5), "nobody has asked yet");
+        assertEquals(List.of("2f 5", "3f 5"), reportsAt(5), "no member has requested a report yet");
         wire.hear(ASKS, "wanted", 7);
         assertEquals(List.of("2f 6", "3f 6"), reportsAt(6));
         assertEquals(List.of("2f 7", "3f 7"), reportsAt(7));
         assertEquals(List.of("3f 8"), reportsAt(8));
-        assertEquals(List.of(), reportsAt(8), "everybody knows that");
+        assertEquals(List.of(), reportsAt(8), "all members already know this index");
         assertTrue(news.hasPendingReports());
         epochs.put(ASKS, 2L);
-        assertEquals(List.of("2f 9", "3f 9"), reportsAt(9), "it may run another release now");
+        assertEquals(List.of("2f 9", "3f 9"), reportsAt(9), "the member may run another release now");
     }
 
     @Test
     void noReportIsPendingOnceAllRequestsAreAnswered() {
         wire.hear(ASKS, "wanted", 5);
         wire.hear(EARLIER, "wanted", 4);
-        assertEquals(List.of("2f 5", "3f 5"), wire.received, "at once: it is there");
+        assertEquals(List.of("2f 5", "3f 5"), wire.received, "an index that is already applied is reported immediately");
         wire.received.clear();
         assertEquals(List.of(), reportsAt(6));
         assertFalse(news.hasPendingReports());

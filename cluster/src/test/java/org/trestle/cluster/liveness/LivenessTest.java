@@ -50,7 +50,7 @@ final class LivenessTest {
     }
 
     @Test
-    void aKilledNodeLosesAllItHasInOneEntryAtOnce() {
+    void oneEntryEndsAllSessionsOfAKilledNodeImmediately() {
         LivenessCluster watched = serving(1);
         int leader = leader(watched);
         int dead = follower(watched);
@@ -62,13 +62,13 @@ final class LivenessTest {
         TestNode witness = watched.at(leader).node();
         assertTrue(
                 watched.within(SECOND, () -> witness.directory().size() < 5),
-                "nothing listens there: no lease is waited");
-        assertEquals(0, witness.directory().size(), "all five in one step");
+                "the process has exited, so the lease is not awaited");
+        assertEquals(0, witness.directory().size(), "all five entries end in one step");
     }
 
     /** Until the node fences itself it acknowledges stanzas, and those must still be delivered. */
     @Test
-    void aNodeBehindAFirewallThatRejectsIsLostOnlyWhenItsLeaseIsOver() {
+    void aNodeBehindARejectingFirewallIsLostOnlyAfterItsLeaseExpires() {
         for (int seed = 20; seed < 40; seed++) {
             LivenessCluster watched = serving(seed);
             int alone = seed % 2 == 0 ? follower(watched) : leader(watched);
@@ -81,9 +81,9 @@ final class LivenessTest {
             Liveness liveness = watched.at(alone).liveness();
             int witness = alone == 1 ? 2 : 1;
             long before = watched.cluster.timers().nanos();
-            assertTrue(watched.within(SECOND.multipliedBy(6), () -> !up(watched, witness, alone)), "lost at last");
-            assertFalse(liveness.serving(), "seed " + seed + ": lost while it served");
-            assertTrue(watched.cluster.timers().nanos() - before >= SECOND.toNanos(), "not for the refusals");
+            assertTrue(watched.within(SECOND.multipliedBy(6), () -> !up(watched, witness, alone)), "the node is eventually declared lost");
+            assertFalse(liveness.serving(), "seed " + seed + ": declared lost while it was serving");
+            assertTrue(watched.cluster.timers().nanos() - before >= SECOND.toNanos(), "refused connections alone do not cause the loss");
             watched.cluster.network().heal();
             assertTrue(watched.within(SECOND.multipliedBy(5), watched::allServe), "seed " + seed);
         }
@@ -95,7 +95,7 @@ final class LivenessTest {
         int leaver = follower(watched);
         int leader = leader(watched);
         watched.at(leaver).liveness().close();
-        assertTrue(watched.within(Duration.ofMillis(100), () -> !up(watched, leader, leaver)), "no lease is waited");
+        assertTrue(watched.within(Duration.ofMillis(100), () -> !up(watched, leader, leaver)), "the lease is not awaited");
     }
 
     @Test
@@ -107,21 +107,21 @@ final class LivenessTest {
         long before = process.liveness().epoch();
         process.node().process().freeze();
         watched.cluster.timers().advance(Duration.ofMillis(1900));
-        assertTrue(up(watched, leader, frozen), "inside its lease");
-        assertTrue(watched.within(SECOND.multipliedBy(2), () -> !up(watched, leader, frozen)), "lost after it");
+        assertTrue(up(watched, leader, frozen), "the node is up during its lease");
+        assertTrue(watched.within(SECOND.multipliedBy(2), () -> !up(watched, leader, frozen)), "the node is lost after its lease");
         process.node().process().thaw();
-        assertTrue(watched.within(SECOND, () -> process.serving().contains(false)), "it notices");
+        assertTrue(watched.within(SECOND, () -> process.serving().contains(false)), "the node notices that it was declared lost");
         assertTrue(
                 watched.within(
                         SECOND.multipliedBy(5), () -> process.liveness().serving() && up(watched, leader, frozen)),
-                "and serves again");
+                "the node serves again");
         assertNotEquals(before, process.liveness().epoch());
     }
 
     @Test
     void aSingleNodeKeepsServingAfterAPause() {
         LivenessCluster watched = new LivenessCluster(9, 1);
-        assertTrue(watched.within(SECOND.multipliedBy(3), watched::allServe), "it serves");
+        assertTrue(watched.within(SECOND.multipliedBy(3), watched::allServe), "the node serves");
         LivenessCluster.Process process = watched.at(1);
         long before = process.liveness().epoch();
         process.serving().clear();
@@ -129,7 +129,7 @@ final class LivenessTest {
         watched.cluster.timers().advance(Duration.ofSeconds(5));
         process.node().process().thaw();
         watched.cluster.timers().advance(Duration.ofSeconds(5));
-        assertFalse(process.serving().contains(false), "nobody can have declared it lost");
+        assertFalse(process.serving().contains(false), "no other node can have declared it lost");
         assertEquals(before, process.liveness().epoch());
     }
 
@@ -170,10 +170,10 @@ final class LivenessTest {
         send(sender, leader, "late");
         sender.node().process().thaw();
         watched.cluster.timers().advance(SECOND);
-        assertEquals(List.of("first"), watched.at(leader).received(), "the run was over");
+        assertEquals(List.of("first"), watched.at(leader).received(), "frames of an ended epoch are dropped");
         send(sender, leader, "again");
         watched.cluster.timers().advance(Duration.ofMillis(50));
-        assertEquals(List.of("first", "again"), watched.at(leader).received(), "a new run is heard");
+        assertEquals(List.of("first", "again"), watched.at(leader).received(), "frames of the new epoch are received");
     }
 
     private static SendResult send(LivenessCluster.Process from, int to, String text) {
@@ -266,7 +266,7 @@ final class LivenessTest {
             }
             watched.cluster.timers().advance(Duration.ofMillis(random.nextInt(3000)));
         }
-        assertTrue(watched.within(SECOND.multipliedBy(10), watched::allServe), "all serve at last, seed " + seed);
+        assertTrue(watched.within(SECOND.multipliedBy(10), watched::allServe), "all nodes eventually serve, seed " + seed);
     }
 
     private static void disturb(LivenessCluster watched, Random random) {
@@ -302,7 +302,7 @@ final class LivenessTest {
                         .accepts(process.node().id(), process.liveness().epoch());
                 assertFalse(
                         ended,
-                        "seed " + seed + ": " + process.node() + " serves a run that is over, says " + witness.node());
+                        "seed " + seed + ": " + process.node() + " serves in an ended epoch, according to " + witness.node());
             }
         }
     }

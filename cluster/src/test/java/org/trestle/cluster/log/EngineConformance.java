@@ -42,7 +42,7 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void aClusterOfOneCommitsAndComesBack() {
+    void aSingleNodeClusterCommitsAndRestarts() {
         try (LogCluster nodes = nodes()) {
             Node one = nodes.add().start(Start.BOOTSTRAP);
             LogCluster.submit(one, "a", 100);
@@ -70,13 +70,13 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void theLogOfTheLastNodeHasEverythingWhenItIsReadAlone() {
+    void theLastNodesLogIsCompleteWhenReplayedAlone() {
         try (LogCluster nodes = nodes().form(3)) {
             Node last = nodes.follower();
             LogCluster.submit(last, "a", 100);
             nodes.running().forEach(Node::kill);
             last.restart();
-            assertEquals(0, last.tally().count(), "nothing counts without a quorum");
+            assertEquals(0, last.tally().count(), "nothing is applied without a quorum");
             last.kill();
             last.start(Start.ALONE);
             assertEquals(100, LogCluster.get(last.log().barrier()));
@@ -86,7 +86,7 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void aWriteIsVisibleWhereItWasMade() {
+    void aWriteIsVisibleOnTheSubmittingNode() {
         try (LogCluster nodes = nodes().form(3)) {
             Node follower = nodes.follower();
             for (int i = 1; i <= 50; i++) {
@@ -131,7 +131,7 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void aFrozenLeaderIsReplacedAndFollowsWhenItWakes() {
+    void aFrozenLeaderIsReplacedAndBecomesAFollower() {
         try (LogCluster nodes = nodes().form(3)) {
             Node leader = nodes.leader();
             List<Node> others = nodes.others(leader);
@@ -140,7 +140,7 @@ public abstract class EngineConformance {
             MeasurementReport.note("first write after a freeze of the leader", took + " ms");
             nodes.hub.thaw(leader.id);
             assertEquals(10, nodes.agree());
-            nodes.expect(nodes.leader() != leader, "who was replaced leads no more");
+            nodes.expect(nodes.leader() != leader, "the replaced leader has stepped down");
             LogCluster.submit(leader, "awake-", 1);
             assertEquals(11, nodes.agree());
         }
@@ -169,7 +169,7 @@ public abstract class EngineConformance {
             ExecutionException refused = assertThrows(ExecutionException.class, () -> lonely.get(90, TimeUnit.SECONDS));
             assertTrue(refused.getCause() instanceof ClusterUnavailableException);
             long silence = nodes.hub.timers().nanos() - leader.log().status().lastQuorumContact();
-            assertTrue(silence > 1_500_000_000L, "quorum heard " + silence / 1_000_000 + " ms ago");
+            assertTrue(silence > 1_500_000_000L, "last quorum contact " + silence / 1_000_000 + " ms ago");
             nodes.hub.heal();
             LogCluster.submit(leader, "healed-", 1);
             long count = nodes.agree();
@@ -178,12 +178,12 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void everyNodeKnowsWhenItWasInTouchWithAQuorum() {
+    void everyNodeTracksItsLastQuorumContact() {
         try (LogCluster nodes = nodes().form(3)) {
             nodes.pause(Duration.ofMillis(300));
             for (Node node : nodes.all) {
                 long age = nodes.hub.timers().nanos() - node.log().status().lastQuorumContact();
-                nodes.expect(age < 250_000_000L, "heard less than " + age / 1_000_000 + " ms ago");
+                nodes.expect(age < 250_000_000L, "last quorum contact " + age / 1_000_000 + " ms ago");
             }
             AtomicLong worst = new AtomicLong();
             for (int i = 0; i < 3; i++) { // both the new and the former leader keep reporting quorum contact
@@ -192,15 +192,15 @@ public abstract class EngineConformance {
                         () -> nodes.all.forEach(node -> worst.accumulateAndGet(
                                 nodes.hub.timers().nanos() - node.log().status().lastQuorumContact(), Math::max)));
             }
-            nodes.expect(worst.get() < 700_000_000L, "heard less than " + worst.get() / 1_000_000 + " ms ago");
+            nodes.expect(worst.get() < 700_000_000L, "last quorum contact " + worst.get() / 1_000_000 + " ms ago");
             Node leader = nodes.leader();
             Node cut = nodes.follower();
             nodes.hub.isolate(cut.id, nodes.ids());
             nodes.pause(Duration.ofMillis(1500));
             assertTrue(nodes.losesTouch(cut), "an isolated node must stop renewing its lease");
             long now = nodes.hub.timers().nanos();
-            nodes.expect(now - cut.log().status().lastQuorumContact() > 1_000_000_000L, "who is cut off hears nobody");
-            nodes.expect(now - leader.log().status().lastQuorumContact() < 250_000_000L, "the leader hears the other");
+            nodes.expect(now - cut.log().status().lastQuorumContact() > 1_000_000_000L, "an isolated node has no quorum contact");
+            nodes.expect(now - leader.log().status().lastQuorumContact() < 250_000_000L, "the leader has contact with the other follower");
         }
     }
 
@@ -227,8 +227,8 @@ public abstract class EngineConformance {
                 nodes.hub.heal();
                 nodes.pause(Duration.ofMillis(100));
             }
-            nodes.expect(leader.log().status().leading(), "the leader leads");
-            nodes.expect(term == leader.log().status().term(), "nobody was elected");
+            nodes.expect(leader.log().status().leading(), "the leader keeps its leadership");
+            nodes.expect(term == leader.log().status().term(), "no election took place");
         }
     }
 
@@ -253,7 +253,7 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void allNodesComeBackFromDisk() {
+    void allNodesRecoverFromDisk() {
         try (LogCluster nodes = nodes().form(3)) {
             LogCluster.submit(nodes.get(1), "kept-", 300);
             nodes.agree();
@@ -282,22 +282,22 @@ public abstract class EngineConformance {
     }
 
     @Test
-    void removedMembersAreGoneForGood() {
+    void removalOfAMemberIsPermanent() {
         try (LogCluster nodes = nodes().form(4)) {
             Node leader = nodes.leader();
             Node gone = nodes.follower();
             LogCluster.get(leader.log().remove(gone.id));
             LogCluster.get(leader.log().remove(gone.id));
             nodes.awaitVoters(leader, 3);
-            nodes.await("the removed node to know", LogCluster.SOON, () -> !nodes.knows(gone, gone.id));
+            nodes.await("the removed node to learn of its removal", LogCluster.SOON, () -> !nodes.knows(gone, gone.id));
             nodes.pause(Duration.ofMillis(500));
-            nodes.expect(leader.log().status().leading(), "who was removed calls no election");
+            nodes.expect(leader.log().status().leading(), "a removed node starts no election");
             assertThrows(AssertionError.class, () -> LogCluster.get(gone.log().join(List.of(leader.id))));
             gone.kill();
 
             Node self = nodes.follower();
             LogCluster.get(self.log().remove(self.id));
-            nodes.await("the removed node to know", LogCluster.SOON, () -> !nodes.knows(self, self.id));
+            nodes.await("the removed node to learn of its removal", LogCluster.SOON, () -> !nodes.knows(self, self.id));
             self.kill();
             nodes.awaitVoters(leader, 2);
             LogCluster.submit(leader, "two-", 1);
@@ -327,7 +327,7 @@ public abstract class EngineConformance {
             WriteLoad load = new WriteLoad(nodes, 1);
             long took = millis(() -> nodes.handOver(leader, () -> {}));
             MeasurementReport.note("handing over leadership", took + " ms");
-            nodes.expect(nodes.leader() != leader, "somebody else leads");
+            nodes.expect(nodes.leader() != leader, "another node is the leader");
             load.finish();
             nodes.agree();
             load.check();

@@ -151,7 +151,7 @@ public final class LogCluster implements AutoCloseable {
         if (!held) {
             long paused = Duration.ofNanos(longestPause.get()).toMillis();
             Assumptions.assumeTrue(
-                    paused < STILL.toMillis(), "this machine stood still for " + paused + " ms; not shown: " + what);
+                    paused < STILL.toMillis(), "this machine paused for " + paused + " ms; not verified: " + what);
             throw new AssertionError(what + "; " + describe());
         }
     }
@@ -295,7 +295,7 @@ public final class LogCluster implements AutoCloseable {
         } catch (ExecutionException failure) {
             throw new AssertionError(failure.getCause() == null ? failure : failure.getCause());
         } catch (InterruptedException | TimeoutException failure) {
-            throw new AssertionError("nothing happened within " + SOON.toSeconds() + " s", failure);
+            throw new AssertionError("timed out after " + SOON.toSeconds() + " s", failure);
         }
     }
 
@@ -308,7 +308,7 @@ public final class LogCluster implements AutoCloseable {
         } catch (TimeoutException late) {
             met.cancel(false);
             throw new AssertionError(
-                    "waited " + bound.toMillis() + " ms in vain for " + what + "; " + describe(), late);
+                    "waited " + bound.toMillis() + " ms while waiting for " + what + "; " + describe(), late);
         } catch (InterruptedException | ExecutionException failure) {
             throw new AssertionError(failure);
         }

@@ -62,9 +62,9 @@ final class WriteLoad {
     void check() {
         List<String> words = nodes.running().get(0).tally().words();
         Set<String> distinct = new HashSet<>(words);
-        assertEquals(distinct.size(), words.size(), "words that took effect twice");
+        assertEquals(distinct.size(), words.size(), "commands that took effect twice");
         Set<String> lost = new HashSet<>(acknowledged);
         lost.removeAll(distinct);
-        assertEquals(Set.of(), lost, "acknowledged words that are lost");
+        assertEquals(Set.of(), lost, "acknowledged commands that were lost");
     }
 }

@@ -33,7 +33,7 @@ final class MembershipJournalTest {
     }
 
     @Test
-    void onlyTheOwnerReadsIt() throws IOException {
+    void theFileIsReadableOnlyByItsOwner() throws IOException {
         new MembershipJournal(data).write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, "begun", Map.of()));
         assertEquals(
                 "rw-------",

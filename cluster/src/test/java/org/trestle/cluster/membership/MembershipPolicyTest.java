@@ -51,7 +51,7 @@ final class MembershipPolicyTest {
     }
 
     @Test
-    void aNodeThatHasLostItsClusterLeavesByForceOnly() {
+    void aNodeWithoutAQuorumLeavesOnlyByForce() {
         String refusal = MembershipPolicy.leaveWithoutQuorum(id(1), false);
         assertNotNull(refusal);
         assertTrue(refusal.contains("--force") && refusal.contains("xmpp cluster remove " + id(1)), refusal);
@@ -64,7 +64,7 @@ final class MembershipPolicyTest {
     }
 
     @Test
-    void refusesTheAddressOfALivingMemberAndNamesIt() {
+    void refusesTheAddressOfALiveMemberAndNamesIt() {
         String refusal = MembershipPolicy.join(up(1, 2, 3), NEW, address(3));
         assertNotNull(refusal);
         assertTrue(refusal.contains("node n3 (0000000000000003)") && refusal.contains("0.1 s ago"), refusal);
@@ -79,7 +79,7 @@ final class MembershipPolicyTest {
     }
 
     @Test
-    void leavingTwoBehindNeedsForceAndLeavingOneDoesNot() {
+    void leavingNeedsForceOnlyIfTwoNodesWouldRemain() {
         assertNotNull(MembershipPolicy.leave(up(1, 2, 3), id(1), false));
         assertNull(MembershipPolicy.leave(up(1, 2, 3), id(1), true));
         assertNull(MembershipPolicy.leave(up(1, 2), id(1), false));
@@ -87,7 +87,7 @@ final class MembershipPolicyTest {
     }
 
     @Test
-    void removingALivingNodeNeedsForce() {
+    void removingALiveNodeNeedsForce() {
         String refusal = MembershipPolicy.remove(up(1, 2, 3), id(2), false);
         assertNotNull(refusal);
         assertTrue(refusal.contains("is up") && refusal.contains("--force"), refusal);
@@ -99,7 +99,7 @@ final class MembershipPolicyTest {
     }
 
     @Test
-    void anUnknownNodeIsAnsweredWithThePeers() {
+    void theErrorForAnUnknownNodeListsThePeers() {
         assertEquals(
                 "no such node: 0000000000000009. The peers are: 0000000000000001 n1 10.0.0.1:5290 up.",
                 MembershipPolicy.unknown(up(1), NEW));

@@ -49,12 +49,12 @@ final class BootstrapIT {
 
     private static String refusal(ClusterNode node, List<NodeAddress> nodes) {
         Exception refusal = LoopbackCluster.failure(node.form(nodes, words -> {}));
-        assertFalse(node.status().clustered(), "it waits");
+        assertFalse(node.status().clustered(), "the node waits instead of forming a cluster");
         return String.valueOf(refusal.getMessage());
     }
 
     @Test
-    void theFirstBeginsWhenAllAreNewAndComesBackWithoutItsDisk() throws Exception {
+    void theFirstNodeBootstrapsWhenAllAreNewAndRejoinsAfterLosingItsDisk() throws Exception {
         ClusterNode one = open("n1", 1);
         ClusterNode two = open("n2", 2);
         assertTrue(refusal(one, ALL).contains("only when all of its nodes have confirmed that they are new"));
@@ -70,7 +70,7 @@ final class BootstrapIT {
         LoopbackCluster.await(one.close());
         LoopbackCluster.await(three.close());
         ClusterNode empty = open("n1-empty", 1);
-        assertFalse(refusal(empty, ALL).isEmpty(), "node 2 has no quorum and lets nobody in");
+        assertFalse(refusal(empty, ALL).isEmpty(), "node 2 has no quorum and admits no node");
         ClusterNode again = open("n3", 3);
         grounds.until(() -> two.serving() ? "" : two.status().toString());
         LoopbackCluster.await(empty.form(ALL, words -> {}));

@@ -42,7 +42,7 @@ final class FullStateIT {
 
         void end() throws Exception {
             process.getOutputStream().close();
-            assertTrue(process.waitFor(120, TimeUnit.SECONDS), "does not end");
+            assertTrue(process.waitFor(120, TimeUnit.SECONDS), "the process does not exit");
             assertEquals(0, process.exitValue());
         }
     }
@@ -70,19 +70,19 @@ final class FullStateIT {
     }
 
     @Test
-    void aFullStateIsKeptLoadedAndJoinedInTheMemoryThatItWasAdmittedFor() throws Exception {
+    void aFullStateIsStoredLoadedAndJoinedWithinItsHeapLimit() throws Exception {
         Child first = start("256m", "n1", "1", "fill");
         String rows = first.line("rows");
         first.end();
 
         Child small = start("120m", "n1", "1", "serve");
-        assertTrue(small.process.waitFor(120, TimeUnit.SECONDS), "it neither serves nor ends");
+        assertTrue(small.process.waitFor(120, TimeUnit.SECONDS), "the node neither serves nor exits");
         String output = small.out
                 .lines()
                 .filter(line -> line.contains("-Xmx"))
                 .findFirst()
                 .orElse(null);
-        assertNotNull(output, () -> "it does not say how much memory it wants");
+        assertNotNull(output, () -> "the node does not report the required heap size");
         assertTrue(output.contains("start it with TRESTLE_JAVA_OPTS=-Xmx"), output);
 
         Child again = start("256m", "n1", "1", "serve");

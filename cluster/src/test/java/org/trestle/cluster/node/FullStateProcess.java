@@ -54,7 +54,7 @@ final class FullStateProcess {
             default -> throw new IllegalArgumentException(args[2]);
         }
         if (!args[2].equals("serve")) {
-            nodes.until(() -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state is not here yet");
+            nodes.until(() -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state has not been loaded yet");
         }
         LoopbackCluster.await(node.tables().barrier());
         System.out.println("rows " + content(node.tables()));
@@ -74,7 +74,7 @@ final class FullStateProcess {
             }
             failure.printStackTrace();
         }
-        throw new AssertionError("it cannot join", failure);
+        throw new AssertionError("the node cannot join", failure);
     }
 
     /** Returns a checksum of the data that users and operators have stored. */
@@ -112,7 +112,7 @@ final class FullStateProcess {
                 .build()));
         LoopbackCluster.await(tables.commit(
                 Change.of().delete("of-account.offline", "user0@trestle.test/0").build()));
-        require(kept(message(tables, 0)), "there was no room after a message had gone");
+        require(kept(message(tables, 0)), "there was no room after a message was deleted");
         nodes.until(() -> snapshot(data) ? "" : "no snapshot yet");
     }
 

@@ -109,7 +109,7 @@ final class InvitationIT {
     }
 
     @Test
-    void holdersOfTheCertificatesOfATrustBundleJoinWithoutAToken() throws Exception {
+    void nodesInATrustBundleJoinWithoutAToken() throws Exception {
         String bundle = certificate(1) + certificate(2);
         LoopbackCluster.await(one.trust(bundle));
         LoopbackCluster.await(two.trust(certificate(1)));
@@ -127,7 +127,7 @@ final class InvitationIT {
     }
 
     @Test
-    void theBundleMayHoldTheCertificatesOfTheServicesAsInTheOlderProduct() throws Exception {
+    void theTrustBundleMayContainServiceCertificates() throws Exception {
         TlsCredential ofOne = services(1);
         TlsCredential ofTwo = services(2);
         one.services(() -> ofOne);
@@ -157,7 +157,7 @@ final class InvitationIT {
     }
 
     @Test
-    void onlyAClusterInvites() throws Exception {
+    void anInvitationRequiresACluster() throws Exception {
         MembershipException refusal = (MembershipException)
                 org.junit.jupiter.api.Assertions.assertThrows(Exception.class, () -> LoopbackCluster.invitation(two));
         assertTrue(refusal.getMessage().contains("xmpp cluster initialize"), refusal.getMessage());

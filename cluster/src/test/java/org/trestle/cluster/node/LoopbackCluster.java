@@ -174,7 +174,7 @@ final class LoopbackCluster implements AutoCloseable {
         try {
             done.get(SOON_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException late) {
-            throw new AssertionError("after " + SOON_SECONDS + " s still: " + last[0], late);
+            throw new AssertionError("after " + SOON_SECONDS + " s, the condition is still: " + last[0], late);
         }
     }
 

@@ -43,7 +43,7 @@ final class ReplacementIT {
     }
 
     @Test
-    void aNodeThatLostItsDiskJoinsAtTheSameAddressAndTakesThePlaceOfTheDeadEntry() throws Exception {
+    void aNodeThatLostItsDiskReplacesTheDeadMemberAtItsAddress() throws Exception {
         for (int round = 0; round < 3; round++) {
             NodeId dead = three.self();
             LoopbackCluster.await(three.close());
@@ -56,7 +56,7 @@ final class ReplacementIT {
     }
 
     @Test
-    void theAddressOfALivingMemberIsNotGivenToAnother() throws Exception {
+    void theAddressOfALiveMemberIsNotReassigned() throws Exception {
         String token = LoopbackCluster.invitation(one);
         ClusterSettings place = nodes.settings(data.resolve("n4"), 4);
         ClusterSettings false3 = new ClusterSettings(
@@ -105,7 +105,7 @@ final class ReplacementIT {
     }
 
     @Test
-    void aLivingNodeIsRemovedByForceOnlyNoticesItAndComesBack() throws Exception {
+    void aLiveNodeIsRemovedOnlyByForceAndCanRejoin() throws Exception {
         NodeId id = three.self();
         Exception refusal = LoopbackCluster.failure(one.remove(id, false, progress -> {}));
         assertTrue(refusal.getMessage().contains("is up"), refusal.getMessage());

@@ -42,12 +42,12 @@ final class SurvivorIT {
     }
 
     @Test
-    void theLastOfThreeBringsAllBackAfterARestart() throws Exception {
+    void theLastOfThreeNodesRecoversAllDataAfterARestart() throws Exception {
         LoopbackCluster.await(one.close());
         LoopbackCluster.await(two.close());
         LoopbackCluster.await(three.close());
         three = nodes.open(nodes.settings(data.resolve("n3"), 3));
-        assertNull(three.tables().get("users", "carol"), "without a quorum nothing is known yet");
+        assertNull(three.tables().get("users", "carol"), "without a quorum, no entry is known to be committed");
         AtomicInteger silenced = new AtomicInteger();
         Exception refusal = LoopbackCluster.failure(three.evacuate(false, () -> silence(silenced), progress -> {}));
         assertTrue(
@@ -62,7 +62,7 @@ final class SurvivorIT {
     }
 
     @Test
-    void aRemovedNodeKeepsWhatItHadWhenItIsToRunAlone() throws Exception {
+    void aRemovedNodeKeepsItsDataWhenItBecomesStandalone() throws Exception {
         LoopbackCluster.await(three.close());
         nodes.sees(one, three.self(), false);
         LoopbackCluster.await(one.remove(three.self(), false, progress -> {}));

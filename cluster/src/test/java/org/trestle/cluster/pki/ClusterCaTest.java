@@ -47,7 +47,7 @@ final class ClusterCaTest {
     }
 
     @Test
-    void refusesAKeyOfAnotherAuthority() {
+    void refusesAKeyOfAnotherCa() {
         String one = new String(ClusterCa.create(NOW).encode(), StandardCharsets.US_ASCII);
         String other = new String(ClusterCa.create(NOW).encode(), StandardCharsets.US_ASCII);
         String mixed =
@@ -59,14 +59,14 @@ final class ClusterCaTest {
     }
 
     @Test
-    void twoAuthoritiesNeverShareAName() {
+    void twoCasNeverShareAName() {
         assertNotEquals(
                 ClusterCa.create(NOW).certificate().getSubjectX500Principal(),
                 ClusterCa.create(NOW).certificate().getSubjectX500Principal());
     }
 
     @Test
-    void certifiesTheKeyOfARequestUnderTheIdThatItIsGiven() throws Exception {
+    void certifiesTheKeyOfARequestUnderTheGivenId() throws Exception {
         ClusterCa ca = ClusterCa.create(NOW);
         NodeKey key = NodeKey.create(NODE);
         NodeIdentity identity = key.certified(ca.issue(NODE, key.request(), NOW), ca.certificatePem());
@@ -90,7 +90,7 @@ final class ClusterCaTest {
             try {
                 ca.issue(NODE, damaged, NOW);
                 // Only a change to a line break may go unnoticed, because line breaks are insignificant in PEM.
-                assertTrue(request[at] == '\n', "damage at " + at + " was not seen");
+                assertTrue(request[at] == '\n', "damage at " + at + " was not detected");
             } catch (IOException seen) {
                 assertTrue(seen.getMessage().contains("certificate request"), seen.getMessage());
             }

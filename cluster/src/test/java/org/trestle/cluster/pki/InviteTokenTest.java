@@ -22,9 +22,9 @@ final class InviteTokenTest {
     private final InviteToken token = InviteToken.create("0f".repeat(32), new SecureRandom());
 
     @Test
-    void readsWhatItWrote() {
+    void survivesARoundTrip() {
         String text = token.encode();
-        assertTrue(text.matches("trestle-[a-z2-7]{95}"), "the shape of a token");
+        assertTrue(text.matches("trestle-[a-z2-7]{95}"), "the format of a token");
         InviteToken again = InviteToken.parse("  " + text.toUpperCase(Locale.ROOT) + "\n");
         assertEquals(token.id(), again.id());
         assertEquals("0f".repeat(32), again.caFingerprint());

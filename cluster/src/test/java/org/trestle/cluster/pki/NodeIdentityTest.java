@@ -81,7 +81,7 @@ final class NodeIdentityTest {
     }
 
     @Test
-    void refusesFilesThatAreNotWhatTheirNameSays() throws Exception {
+    void refusesFilesWithTheWrongContentType() throws Exception {
         for (String file : List.of("node.id", "node.key", "node.crt", "ca.crt")) {
             Path directory = root.resolve("garbage-" + file);
             NodeIdentity.create(NODE, ca, NOW).save(directory);

@@ -37,7 +37,7 @@ final class AgreementCheckingMachine implements StateMachine {
     private void check() {
         Long first = common.putIfAbsent(tally.count(), tally.chain());
         if (first != null && first != tally.chain()) {
-            throw new AssertionError("two nodes applied different commands as number " + tally.count());
+            throw new AssertionError("two nodes applied different commands at index " + tally.count());
         }
     }
 

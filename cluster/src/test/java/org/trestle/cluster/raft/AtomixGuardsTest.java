@@ -52,7 +52,7 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void anEmptiedDiskUnderTheSameIdNeverLeadsWithoutItsEntries() {
+    void aNodeWithAnErasedDiskIsNeverElectedWithoutItsEntries() {
         try (LogCluster nodes = nodes(Integer.MAX_VALUE).form(3)) {
             LogCluster.submit(nodes.get(0), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
             nodes.agree();
@@ -82,21 +82,21 @@ final class AtomixGuardsTest {
             LogCluster.get(aside.log().avoidLeadership(true));
             for (int round = 0; round < 3; round++) {
                 Node leader = nodes.leader();
-                assertFalse(aside.log().status().leading(), "it has handed over");
+                assertFalse(aside.log().status().leading(), "the node has transferred its leadership");
                 leader.kill();
                 nodes.await(
                         "the third node to lead",
                         TIMEOUT,
                         () -> nodes.others(leader).stream()
                                 .anyMatch(node -> node.log().status().leading()));
-                assertFalse(aside.log().status().leading(), "it has left the election to the other one");
+                assertFalse(aside.log().status().leading(), "the draining node has left the election to the other node");
                 leader.restart();
                 LogCluster.submit(leader, "round-" + round + "-", 1);
                 nodes.agree();
             }
             nodes.others(aside).forEach(other -> other.log().avoidLeadership(true));
             nodes.await(
-                    "somebody to lead although all stand aside",
+                    "a leader although all nodes are draining",
                     TIMEOUT,
                     () -> nodes.all.stream()
                             .anyMatch(node -> node.log().status().leading()));
@@ -181,11 +181,11 @@ final class AtomixGuardsTest {
             Node leader = nodes.leader();
             Node follower = nodes.others(leader).get(0);
             nodes.pause(Duration.ofSeconds(1));
-            nodes.expect(silence(nodes, follower) < 1_000, "a quorum is heard");
+            nodes.expect(silence(nodes, follower) < 1_000, "the node has quorum contact");
             nodes.ids().forEach(other -> nodes.hub.silence(follower.id, other));
             nodes.pause(Duration.ofSeconds(3));
-            assertTrue(silence(nodes, follower) > 2_000, "a quorum was heard " + silence(nodes, follower) + " ms ago");
-            nodes.expect(silence(nodes, leader) < 1_000, "the others hear each other");
+            assertTrue(silence(nodes, follower) > 2_000, "last quorum contact " + silence(nodes, follower) + " ms ago");
+            nodes.expect(silence(nodes, leader) < 1_000, "the other nodes have contact with each other");
             nodes.hub.heal();
         }
     }
@@ -203,7 +203,7 @@ final class AtomixGuardsTest {
             return false;
         });
         nodes.pause(Duration.ofSeconds(3));
-        nodes.expect(leader.log().status().leading() && leader.log().status().term() == term, "it leads on");
+        nodes.expect(leader.log().status().leading() && leader.log().status().term() == term, "the leader keeps its leadership");
         return requests.get();
     }
 
@@ -212,7 +212,7 @@ final class AtomixGuardsTest {
         try (LogCluster nodes = nodes(10).form(3)) {
             int requests = heartbeats(nodes);
             nodes.expect(requests <= 12, "there were " + requests + " requests in 3 s");
-            assertTrue(requests > 0, "Atomix hears of everybody now and then");
+            assertTrue(requests > 0, "Atomix receives an occasional full heartbeat");
         }
     }
 
@@ -239,13 +239,13 @@ final class AtomixGuardsTest {
             nodes.ids().forEach(other -> nodes.hub.silence(muted.id, other));
             nodes.leader(nodes.others(muted));
             nodes.await(
-                    "it to hear the next leader",
+                    "the muted node to learn of the next leader",
                     TIMEOUT,
                     () -> !muted.log().status().leading());
             nodes.pause(Duration.ofSeconds(1));
-            assertTrue(nodes.losesTouch(muted), "a node that is not heard must stop renewing its lease");
+            assertTrue(nodes.losesTouch(muted), "a node that cannot send must stop renewing its lease");
             long later = (muted.log().status().lastQuorumContact() - since) / 1_000_000;
-            nodes.expect(later < 100, "in touch with a quorum until " + later + " ms after it was cut off");
+            nodes.expect(later < 100, "quorum contact lasted until " + later + " ms after it was cut off");
             nodes.hub.heal();
         }
     }
@@ -319,14 +319,14 @@ final class AtomixGuardsTest {
             LogCluster.submit(alone, "alone-", 3);
             nodes.add().join();
             nodes.add().join();
-            nodes.await("the heartbeat to begin", TIMEOUT, () -> !((AtomixLog) alone.log()).leadsAlone());
+            nodes.await("the heartbeat to start", TIMEOUT, () -> !((AtomixLog) alone.log()).leadsAlone());
             LogCluster.submit(nodes.leader(), "together-", 3);
             assertEquals(6, nodes.agree());
         }
     }
 
     @Test
-    void readersOfTheLogAreClosedAgain() {
+    void logReadersAreClosed() {
         try (LogCluster nodes = nodes(10).form(3)) {
             for (int i = 0; i < 12; i++) {
                 nodes.handOver(nodes.leader(), () -> {});
@@ -352,7 +352,7 @@ final class AtomixGuardsTest {
                         leader, "a-command-that-is-about-a-hundred-bytes-long-".repeat(2) + done + "-", 20_000);
             }
             assertEquals(total, nodes.agree());
-            nodes.await("old files of the log to go", LogCluster.SOON, () -> bytes(leader.directory) < 20 << 20);
+            nodes.await("old log segments to be deleted", LogCluster.SOON, () -> bytes(leader.directory) < 20 << 20);
             System.gc();
             long heap =
                     Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
@@ -363,7 +363,7 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void noSnapshotTakesThePlaceOfOneThatIsBeingSent() {
+    void aSnapshotIsNotReplacedWhileItIsBeingSent() {
         try (LogCluster nodes = nodes(10).form(2)) {
             LogCluster.submit(nodes.leader(), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
             RaftContext raft = ((AtomixLog) nodes.leader().log()).context();
@@ -461,7 +461,7 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void onlyClassesOfTheProtocolAreRead() {
+    void onlyProtocolClassesAreDeserialized() {
         byte[] good = RaftCodec.encode("word", 1, 2);
         assertEquals("word", RaftCodec.decode(good).message());
         assertThrows(RuntimeException.class, () -> RaftCodec.encode(new java.io.File("/"), 0, 0));
@@ -475,7 +475,7 @@ final class AtomixGuardsTest {
     }
 
     @Test
-    void aBatchThatClaimsTooMuchIsRefused() {
+    void aBatchWithAnExcessiveLengthIsRefused() {
         byte[] bytes = new Batch(1, 1, 1, Batch.Kind.BARRIER, List.of(new byte[0])).encode();
         bytes[26] = 127;
         assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
@@ -494,7 +494,7 @@ final class AtomixGuardsTest {
                 LogCluster.submit(nodes.get(0), i + "-", 1);
             }
             nodes.await(
-                    "the first files are gone",
+                    "the first segments to be deleted",
                     LogCluster.SOON,
                     () -> nodes.all.stream().noneMatch(node -> Files.exists(node.directory.resolve("raft-1.log"))));
             nodes.all.forEach(Node::kill);

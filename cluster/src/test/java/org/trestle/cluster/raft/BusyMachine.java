@@ -42,7 +42,7 @@ public final class BusyMachine {
                 },
                 MINUTE);
         if (!led) {
-            throw new AssertionError("nobody leads: " + cluster.describe());
+            throw new AssertionError("there is no leader: " + cluster.describe());
         }
         return leading.get(0);
     }

@@ -74,7 +74,7 @@ final class DiskDamageTest {
     }
 
     @Test
-    void namesInArabicDigitsAreFoundAgain() throws Exception {
+    void segmentNamesWithArabicDigitsAreRecovered() throws Exception {
         node.kill();
         Files.move(file("raft-1.log"), file("raft-\u0661.log")); // as a node in an Arabic locale wrote it
         Files.createFile(file("raft-\u06f2.log")); // as left by a node that failed to start in a Persian locale
@@ -87,31 +87,31 @@ final class DiskDamageTest {
     }
 
     @Test
-    void twoFilesForOnePartAreReported() throws Exception {
+    void twoFilesForOneSegmentAreReported() throws Exception {
         node.kill();
         Files.copy(file("raft-1.log"), file("raft-\u0661.log"));
         assertTrue(refusal().contains("two files"), refusal());
     }
 
     @Test
-    void aRecordThatChangedInAClosedFileIsReported() throws Exception {
+    void aCorruptRecordInAClosedSegmentIsReported() throws Exception {
         node.kill();
         flip(file("raft-1.log"), 200_000);
         String message = refusal();
         assertTrue(message.contains("raft-1.log is damaged at position"), message);
         assertTrue(message.contains("remove the node from the cluster"), message);
-        assertEquals(message, refusal(), "nothing was changed by looking");
+        assertEquals(message, refusal(), "the check modified no file");
     }
 
     @Test
-    void aRecordThatChangedInTheNewestFileIsReported() throws Exception {
+    void aCorruptRecordInTheNewestSegmentIsReported() throws Exception {
         node.kill();
         flip(file("raft-3.log"), 5_000);
         assertTrue(refusal().contains("raft-3.log is damaged at position"), refusal());
     }
 
     @Test
-    void theLastAcknowledgedRecordIsNotTakenForATornOne() throws Exception {
+    void theLastAcknowledgedRecordIsNotMistakenForATornOne() throws Exception {
         node.kill();
         Path newest = file("raft-3.log");
         flip(newest, end(newest) - 3);
@@ -131,7 +131,7 @@ final class DiskDamageTest {
     }
 
     @Test
-    void aTornRecordAtTheEndIsCutOff() throws Exception {
+    void aTornRecordAtTheEndIsTruncated() throws Exception {
         long before = node.tally().count();
         node.kill();
         Path newest = file("raft-3.log");

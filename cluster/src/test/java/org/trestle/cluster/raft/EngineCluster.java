@@ -134,7 +134,7 @@ final class EngineCluster {
     <T> T await(String what, CompletionStage<T> stage, Duration limit) {
         CompletableFuture<T> future = stage.toCompletableFuture();
         if (!timers.advanceUntil(future::isDone, limit)) {
-            throw new AssertionError(what + " is not done within " + limit.toMillis() + " ms: " + describe());
+            throw new AssertionError(what + " did not complete within " + limit.toMillis() + " ms: " + describe());
         }
         return future.join();
     }

@@ -128,7 +128,7 @@ public final class EngineSimulation {
             faults();
         }
         if (random.nextInt(4) == 0) {
-            note("a busy machine");
+            note("overloaded host");
             SimWorld.busy(any(0.01, 0.1), Duration.ofMillis(100 + random.nextInt(900)));
         }
         List<Node> alive = cluster.alive();
@@ -159,7 +159,7 @@ public final class EngineSimulation {
 
     private void rest() {
         cluster.atRest = rest.nextBoolean();
-        note(cluster.atRest ? "at rest" : "in use");
+        note(cluster.atRest ? "idle" : "active");
     }
 
     private void injectFailure() {
@@ -187,7 +187,7 @@ public final class EngineSimulation {
             }
             case 3 -> {
                 Node other = any(alive);
-                note(other + " does not hear " + one);
+                note(other + " receives nothing from " + one);
                 cluster.network.silence(one.id, other.id);
             }
             case 4 -> {
@@ -197,7 +197,7 @@ public final class EngineSimulation {
                 one.process.thaw();
             }
             case 5 -> {
-                note("handing over");
+                note("leadership transfer");
                 alive.forEach(node -> node.log().transferLeadership());
             }
             case 6 -> {
@@ -227,7 +227,7 @@ public final class EngineSimulation {
 
     /** Writes so much while a node is down that it needs a snapshot. */
     private void fallBehind(Node away) {
-        note("long away: " + away);
+        note("long outage: " + away);
         cluster.kill(away);
         heal();
         serve("without " + away);
@@ -329,15 +329,15 @@ public final class EngineSimulation {
                         .orElseThrow();
                 if (silence > max + (cluster.atRest ? 2 * ELECTION.toNanos() : 0)
                         || term != node.log().status().term()) {
-                    throw new AssertionError(node + " heard of a quorum " + silence / 1_000_000 + " ms ago, in term "
-                            + node.log().status().term() + " after " + term + ", while nothing happened: "
+                    throw new AssertionError(node + " last had quorum contact " + silence / 1_000_000 + " ms ago, in term "
+                            + node.log().status().term() + " after " + term + ", although there was no fault: "
                             + cluster.describe());
                 }
             }
         }
         boolean whole = cluster.nodes.size() == cluster.alive().size();
         if (cluster.atRest && whole && longest < ELECTION.toNanos()) {
-            throw new AssertionError("heartbeats are not rarer while nobody is served");
+            throw new AssertionError("heartbeats are not less frequent while no client is connected");
         }
     }
 
@@ -357,7 +357,7 @@ public final class EngineSimulation {
                         == 1,
                 SOON);
         if (!equal) {
-            throw new AssertionError("the nodes do not come together: " + cluster.describe());
+            throw new AssertionError("the nodes do not converge: " + cluster.describe());
         }
         List<String> applied = cluster.alive().get(0).ledger.tally.words();
         Set<String> distinct = new HashSet<>(applied);

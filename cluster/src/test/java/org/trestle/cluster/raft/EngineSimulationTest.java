@@ -21,7 +21,7 @@ final class EngineSimulationTest {
     private static final long FIRST = Long.getLong("trestle.seed", 1);
 
     @Test
-    void aMajorityThatHearsEachOtherServesSoonWhicheverAnswersWereLateLostOrDoubled() throws Exception {
+    void aConnectedMajorityServesDespiteLateLostAndDuplicatedResponses() throws Exception {
         Method life =
                 new SimulatedTime().loadClass(EngineSimulation.class.getName()).getMethod("of", long.class, Path.class);
         List<String> failures = new ArrayList<>();

@@ -12,7 +12,7 @@ final class JoinUnderTwoLeadersTest {
     private Path directory;
 
     @Test
-    void aNodeThatHearsOfItsMembershipFromTheNextLeaderVotesSoon() throws Exception {
+    void aNodeThatLearnsOfItsMembershipFromTheNextLeaderSoonVotes() throws Exception {
         Method join = new SimulatedTime()
                 .loadClass(JoinUnderTwoLeaders.class.getName())
                 .getMethod("millis", long.class, Path.class);

@@ -15,11 +15,11 @@ final class LeadershipAvoidanceTest {
 
     @Test
     void anElectionIsLeftToOthersForFourTimeouts() {
-        assertFalse(leavesIt(0), "it does not stand aside yet");
+        assertFalse(leavesIt(0), "the node is not avoiding leadership yet");
         aside.set(true);
         assertTrue(leavesIt(100));
         assertTrue(leavesIt(590));
-        assertFalse(leavesIt(610), "nobody else can");
+        assertFalse(leavesIt(610), "no other node can be elected");
     }
 
     @Test
@@ -27,7 +27,7 @@ final class LeadershipAvoidanceTest {
         aside.set(true);
         assertTrue(leavesIt(0));
         aside.elected();
-        assertTrue(leavesIt(700), "another leader was there in between");
+        assertTrue(leavesIt(700), "another leader was elected in between");
         assertTrue(leavesIt(1200));
         assertFalse(leavesIt(1400));
     }

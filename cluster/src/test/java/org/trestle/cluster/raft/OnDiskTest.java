@@ -76,14 +76,14 @@ final class OnDiskTest {
             for (Node node : nodes.running()) {
                 long times =
                         forces.stream().filter(each -> isOfTheLog(each, node)).count();
-                assertTrue(times >= COMMANDS, node.id + " has forced its log " + times + " times");
-                nodes.expect(times < 2 * COMMANDS, "once for each entry is enough: " + times);
+                assertTrue(times >= COMMANDS, node.id + " has flushed its log " + times + " times");
+                nodes.expect(times < 2 * COMMANDS, "one flush per entry is enough: " + times);
             }
         }
     }
 
     @Test
-    void theNamesOfNewSegmentsAndSnapshotsAreOnDiskToo() throws IOException {
+    void directoryEntriesOfNewSegmentsAndSnapshotsAreFlushed() throws IOException {
         try (LogCluster nodes = nodes().form(1)) {
             Node lone = nodes.leader();
             LogCluster.submit(lone, "first-", 1);

@@ -23,7 +23,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void eachIsFoundByItsIndexAndNothingElseIs() {
+    void entriesAreFoundOnlyByTheirIndex() {
         assertNull(recent.get(1));
         add(7, 12, 100);
         assertNull(recent.get(6));

@@ -37,7 +37,7 @@ final class AvailabilityCheck {
         if (together * 2 <= size || members.stream().anyMatch(SimSessions::serving)) {
             since = now;
         } else if (now - since > SOON.toNanos()) {
-            throw new AssertionError(together + " of " + size + " nodes hear each other, and nobody serves: "
+            throw new AssertionError(together + " of " + size + " nodes are connected, but none serves: "
                     + members.stream().map(member -> member.node.log().status()).toList());
         }
         cluster.timers().after(LOOK, this::look);

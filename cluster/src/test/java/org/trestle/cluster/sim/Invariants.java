@@ -78,7 +78,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
     public void applied(TestNode node, long index, byte[] command, byte[] result) {
         int entry = Arrays.hashCode(command) * 31 + Arrays.hashCode(result);
         Integer other = entries.putIfAbsent(index, entry);
-        require(other == null || other == entry, () -> "entry " + index + " is another one on " + node);
+        require(other == null || other == entry, () -> "entry " + index + " differs on " + node);
         for (String account : accounts) {
             for (Binding binding : node.directory().bindings(account)) {
                 require(
@@ -89,7 +89,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
         }
         Set<Object> known = new HashSet<>();
         for (MemberRecord member : node.state().members()) {
-            require(known.add(member.id()) && known.add(member.cluster()), () -> "a node is there twice: " + member);
+            require(known.add(member.id()) && known.add(member.cluster()), () -> "a member is listed twice: " + member);
         }
         if (index % DIGEST_EVERY == 0) {
             digest(node, index);
@@ -104,7 +104,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
     private void digest(TestNode node, long index) {
         String mine = node.state().digest();
         String other = digests.putIfAbsent(index, mine);
-        require(other == null || other.equals(mine), () -> "another state at entry " + index + " on " + node);
+        require(other == null || other.equals(mine), () -> "the state differs at entry " + index + " on " + node);
     }
 
     @Override
@@ -133,7 +133,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
         Map<String, String> sessions = new TreeMap<>();
         for (SimSessions server : servers) {
             TestNode node = server.node;
-            require(node.state().digest().equals(digest), () -> "another state at the end on " + node);
+            require(node.state().digest().equals(digest), () -> "the final state differs on " + node);
             acknowledged.forEach((key, version) -> {
                 var row = node.tables().get("acknowledged", key);
                 require(row != null && row.version() == version, () -> "lost on " + node + ": " + key);
@@ -157,7 +157,7 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
                 .forEach(attachment -> attached.add(attachment.connection()));
         Set<String> connections = new HashSet<>();
         servers.forEach(server -> connections.addAll(server.connections().keySet()));
-        require(attached.equals(connections), () -> "attached are " + attached + ", connected are " + connections);
+        require(attached.equals(connections), () -> "attached components are " + attached + ", connected components are " + connections);
         check();
     }
 }

@@ -73,7 +73,7 @@ final class MemoryEngineTest {
         long term = leader().log().status().term();
         cluster.settle();
         assertNotNull(back.tables().get("t", "k"));
-        assertEquals(term, leader().log().status().term(), "who comes back deposes nobody");
+        assertEquals(term, leader().log().status().term(), "a returning node does not depose the leader");
     }
 
     @Test
@@ -90,11 +90,11 @@ final class MemoryEngineTest {
         assertFalse(old.log().status().leading());
         assertNull(old.tables().get("t", "kept"));
         long age = cluster.timers().nanos() - old.log().status().lastQuorumContact();
-        assertTrue(age > Duration.ofSeconds(5).toNanos(), "it knows how long it has been alone");
+        assertTrue(age > Duration.ofSeconds(5).toNanos(), "the node knows how long it has been isolated");
         cluster.network().heal();
         cluster.settle();
         assertNotNull(old.tables().get("t", "kept"));
-        assertNull(other.tables().get("t", "lost"), "nobody had it but the old leader");
+        assertNull(other.tables().get("t", "lost"), "only the old leader had the entry");
     }
 
     @Test
@@ -110,7 +110,7 @@ final class MemoryEngineTest {
     }
 
     @Test
-    void everythingIsThereAfterAllWereKilled() {
+    void allDataSurvivesKillingEveryNode() {
         for (int i = 0; i < 200; i++) {
             cluster.await(follower().tables().commit(put("k" + i)));
         }

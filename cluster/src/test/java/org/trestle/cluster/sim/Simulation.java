@@ -138,7 +138,7 @@ final class Simulation {
         node.tables().commit(change).whenComplete((outcome, failure) -> {
             if (failure == null) {
                 boolean readable = outcome.applied() && node.tables().get("acknowledged", key) != null;
-                invariants.require(readable, () -> node + " cannot read what it was told is written: " + key);
+                invariants.require(readable, () -> node + " cannot read an acknowledged write: " + key);
                 invariants.acknowledged(key, outcome.index());
             }
         });
@@ -205,7 +205,7 @@ final class Simulation {
     }
 
     private void reconnect(int host, int other) {
-        note("mended host " + host + " and " + other);
+        note("reconnected host " + host + " and " + other);
         cluster.network().reconnect(id(host), id(other));
     }
 

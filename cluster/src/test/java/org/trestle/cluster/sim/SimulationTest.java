@@ -29,6 +29,6 @@ final class SimulationTest {
             writes += simulation.acknowledgedWrites();
         }
         assertTrue(failures.isEmpty(), () -> String.join("\n", failures));
-        assertTrue(writes > SEEDS * 20, "the clusters were of some use: " + writes + " writes answered");
+        assertTrue(writes > SEEDS * 20, "the clusters made progress: " + writes + " writes answered");
     }
 }

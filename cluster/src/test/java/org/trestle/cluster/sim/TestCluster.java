@@ -158,7 +158,7 @@ public final class TestCluster {
     public <T> T await(CompletionStage<T> stage) {
         CompletableFuture<T> future = stage.toCompletableFuture();
         if (!timers.advanceUntil(future::isDone, Duration.ofMinutes(1))) {
-            throw new AssertionError("not done within a minute of simulated time");
+            throw new AssertionError("not completed within a minute of simulated time");
         }
         try {
             return future.join();
@@ -181,7 +181,7 @@ public final class TestCluster {
                 },
                 Duration.ofMinutes(1));
         if (!same) {
-            throw new AssertionError("the nodes do not come together");
+            throw new AssertionError("the nodes do not converge");
         }
     }
 

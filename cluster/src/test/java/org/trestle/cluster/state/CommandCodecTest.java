@@ -42,7 +42,7 @@ final class CommandCodecTest {
             new Command.MoveFrom(new Command.Move(A, 5, "alice@x", "phone", "s1"), TestMachine.B, true));
 
     @Test
-    void everyCommandComesBackAsItWas() throws IOException {
+    void everyCommandSurvivesARoundTrip() throws IOException {
         for (Command command : ONE_OF_EACH) {
             byte[] encoded = CommandCodec.encode(command);
             Command decoded = CommandCodec.decode(encoded);
@@ -57,7 +57,7 @@ final class CommandCodecTest {
     }
 
     @Test
-    void aCommandThatIsCutOrTooLongIsRejected() {
+    void aTruncatedOrOverlongCommandIsRejected() {
         for (Command command : ONE_OF_EACH) {
             byte[] encoded = CommandCodec.encode(command);
             for (int length = 0; length < encoded.length; length++) {
@@ -79,7 +79,7 @@ final class CommandCodecTest {
     }
 
     @Test
-    void noBytesMakeTheMachineThrow() {
+    void arbitraryBytesNeverMakeTheStateMachineThrow() {
         Property.forAll(1, 20_000, Gen.bytes(40), CommandCodecTest::survives);
         Property.forAll(1, 20_000, CommandCodecTest::damaged, CommandCodecTest::survives);
     }
@@ -100,7 +100,7 @@ final class CommandCodecTest {
     }
 
     @Test
-    void hugeClaimsTakeNoMemory() throws IOException {
+    void hugeLengthFieldsAllocateNoMemory() throws IOException {
         assertRejected(header(1, StateLimits.CHANGE_OPS + 1L));
         assertRejected(header(1, StateLimits.CHANGE_OPS));
         assertRejected(header(1, Long.MAX_VALUE));
@@ -160,7 +160,7 @@ final class CommandCodecTest {
     }
 
     @Test
-    void textsOfAnyScriptComeBackAndWrongBytesDoNot() throws IOException {
+    void unicodeTextSurvivesARoundTripAndInvalidBytesAreRejected() throws IOException {
         for (String key : List.of("plain", "Zoë", "会議", "\uD83D\uDCDE", "meant \uFFFD")) {
             byte[] encoded = CommandCodec.encode(new Command.Detach(key, "c"));
             assertEquals(new Command.Detach(key, "c"), CommandCodec.decode(encoded));

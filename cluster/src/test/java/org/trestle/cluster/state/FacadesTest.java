@@ -49,7 +49,7 @@ final class FacadesTest {
     @Test
     void aCallerCanWaitUntilAllNodesApplyAChange() {
         now(tables.commit(Change.of().put("users", "a", utf8("1")).build()));
-        assertTrue(waiting.isEmpty(), "a change by itself waits for nobody");
+        assertTrue(waiting.isEmpty(), "a plain commit does not wait for other nodes");
         CompletableFuture<Void> known = tables.awaitAppliedEverywhere().toCompletableFuture();
         assertFalse(known.isDone());
         waiting.get(0).complete(null);
@@ -110,7 +110,7 @@ final class FacadesTest {
     void bindCompletesWhenItIsAppliedEverywhere() {
         CompletableFuture<Binding> bind = directory.bind("a@x", "r", "s1", NONE).toCompletableFuture();
         assertFalse(bind.isDone());
-        assertNotNull(directory.binding("a@x", "r"), "here it is applied already");
+        assertNotNull(directory.binding("a@x", "r"), "the change is already applied locally");
         waiting.get(0).complete(null);
         assertEquals(2, now(bind).index());
         assertEquals(A, now(bind).node());
@@ -185,7 +185,7 @@ final class FacadesTest {
         log.refuse(null);
         log.submit(CommandCodec.encode(new Command.Bind(A, 1, "a@x", "r", "s1", NONE)));
         log.submit(CommandCodec.encode(new Command.Attach(A, 1, "cb1.x", "c1")));
-        assertEquals(5, state.appliedIndex(), "up, the two claims, and two entries that take them back");
+        assertEquals(5, state.appliedIndex(), "the node's announcement, two claims, and two entries that release them");
         assertEquals(0, directory.size());
         assertNull(directory.active("cb1.x"));
     }

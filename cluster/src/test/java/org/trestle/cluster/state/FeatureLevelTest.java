@@ -21,7 +21,7 @@ final class FeatureLevelTest {
         Change.Builder change = Change.of();
         assertTrue(FeatureLevel.record(change, rows(), member, level));
         assertEquals(Status.APPLIED, machine.status(new Command.Write(change.build())));
-        assertFalse(FeatureLevel.record(Change.of(), rows(), member, level), "it is known");
+        assertFalse(FeatureLevel.record(Change.of(), rows(), member, level), "the level is already recorded");
     }
 
     private SortedRows rows() {
@@ -29,14 +29,14 @@ final class FeatureLevelTest {
     }
 
     @Test
-    void theOldestMemberCounts() {
-        assertEquals(1, machine.state.level(), "of members that say nothing");
+    void theOldestMemberDeterminesTheLevel() {
+        assertEquals(1, machine.state.level(), "members without a recorded level have level 1");
         says(A, FeatureLevel.CURRENT + 2);
         assertEquals(1, machine.state.level());
         says(B, FeatureLevel.CURRENT + 1);
         assertEquals(FeatureLevel.CURRENT + 1, machine.state.level());
         Change back = Objects.requireNonNull(machine.state.memberRowsChange(B, 50 << 20));
         assertEquals(Status.APPLIED, machine.status(new Command.Write(back)));
-        assertEquals(FeatureLevel.CURRENT, machine.state.level(), "this release takes back what a later one had said");
+        assertEquals(FeatureLevel.CURRENT, machine.state.level(), "this release replaces the level that a later release recorded");
     }
 }

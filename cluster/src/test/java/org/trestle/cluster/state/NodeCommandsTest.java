@@ -20,7 +20,7 @@ final class NodeCommandsTest {
     private final NodeEpochs epochs = state.epochs();
 
     @Test
-    void upBeginsAnEpochAtItsIndex() {
+    void nodeUpStartsAnEpochAtItsIndex() {
         assertEquals(1, epochs.epoch(A));
         assertEquals(2, epochs.epoch(B));
         assertEquals(0, epochs.epoch(C));
@@ -32,7 +32,7 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void upAgainEndsWhatTheFormerEpochOwned() {
+    void aSecondNodeUpEndsTheEntriesOfThePreviousEpoch() {
         machine.bind(A, "phone", "s1");
         machine.bind(B, "desk", "s2");
         machine.attach(A, "c1");
@@ -47,7 +47,7 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void lostEndsAllEntriesOfTheNodeInOneEntry() {
+    void nodeLostEndsAllEntriesOfTheNodeAtomically() {
         machine.bind(A, "phone", "s1");
         machine.bind(A, "desk", "s2");
         machine.attach(A, "c1");
@@ -74,13 +74,13 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void lostIsForTheCurrentEpochOnly() {
+    void nodeLostAppliesOnlyToTheCurrentEpoch() {
         machine.up(A, 1);
         EventRecorder journal = EventRecorder.of(state);
-        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(A, 1)), "that epoch is over");
-        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(C, 0)), "never seen");
+        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(A, 1)), "that epoch has ended");
+        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(C, 0)), "an unknown node");
         assertEquals(Status.APPLIED, machine.status(new Command.NodeLost(A, 3)));
-        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(A, 3)), "lost already");
+        assertEquals(Status.NOTHING, machine.status(new Command.NodeLost(A, 3)), "a node that is already lost");
         assertEquals(List.of("entries of " + A + " ended", "lost node1 6"), journal.take());
     }
 
@@ -96,7 +96,7 @@ final class NodeCommandsTest {
         assertEquals(
                 Status.DEPOSED,
                 machine.status(new Command.Bind(A, 1, "alice@x", "phone", "s3", new byte[0])),
-                "a claim from before the loss, late");
+                "a delayed claim from before the loss");
         assertEquals(Status.APPLIED, machine.bind(A, "phone", "s4"));
     }
 
@@ -110,7 +110,7 @@ final class NodeCommandsTest {
         assertEquals(Status.NOTHING, machine.status(new Command.NodeGone(A)));
         assertEquals(Status.REMOVED, machine.up(A, 1).status());
         assertEquals(Status.APPLIED, machine.status(new Command.NodeGone(C)), "not known yet");
-        assertEquals(Status.REMOVED, machine.up(C, 3).status(), "its entry came late");
+        assertEquals(Status.REMOVED, machine.up(C, 3).status(), "its announcement arrived after its removal");
         assertEquals(Status.DEPOSED, machine.bind(A, "phone", "s1"));
     }
 
@@ -124,11 +124,11 @@ final class NodeCommandsTest {
         assertEquals(Status.APPLIED, machine.up(C, 1).status());
         assertEquals(List.of("gone " + A, "up node1 5"), journal.take());
         assertEquals(List.of(TestMachine.member(C, 1), TestMachine.member(B, 2)), state.members());
-        assertEquals(Status.REMOVED, machine.up(A, 1).status(), "whom it replaced stays away");
+        assertEquals(Status.REMOVED, machine.up(A, 1).status(), "the replaced member cannot return");
     }
 
     @Test
-    void framesOfAnEpochThatIsOverAreNotAccepted() {
+    void framesOfAnEndedEpochAreNotAccepted() {
         assertTrue(epochs.accepts(A, 1));
         assertTrue(epochs.accepts(A, 7), "newer than this node knows");
         assertFalse(epochs.accepts(A, 0));
@@ -146,7 +146,7 @@ final class NodeCommandsTest {
     }
 
     @Test
-    void membersAndRemovedOnesAreLimited() {
+    void theNumbersOfMembersAndRemovedIdsAreLimited() {
         TestMachine full = new TestMachine();
         for (int i = 0; i < StateLimits.MEMBERS; i++) {
             assertEquals(Status.APPLIED, full.up(node(i), i).status());
@@ -158,7 +158,7 @@ final class NodeCommandsTest {
         }
         full.apply(new Command.NodeGone(node(0)));
         assertEquals(Status.REMOVED, full.up(node(1010), 200).status());
-        assertEquals(Status.APPLIED, full.up(node(1000), 200).status(), "forgotten by now");
+        assertEquals(Status.APPLIED, full.up(node(1000), 200).status(), "the oldest removed ID has been evicted");
     }
 
     private static NodeId node(int number) {

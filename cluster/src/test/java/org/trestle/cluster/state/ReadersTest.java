@@ -48,7 +48,7 @@ final class ReadersTest {
     }
 
     @Test
-    void seeEachEntryAsAWhole() throws InterruptedException {
+    void readersSeeEachEntryAtomically() throws InterruptedException {
         machine.bind(A, "desk", "s");
         Thread reader = new Thread(this::read, "reader");
         reader.start();

@@ -51,7 +51,7 @@ final class SessionCommandsTest {
         assertEquals(Status.CONFLICT, free(B, 2, "s2", "s2"));
         assertEquals(Status.CONFLICT, free(B, 2, "s2", "s0"));
         assertEquals(List.of("bound s1"), journal.take());
-        assertEquals(Status.APPLIED, free(B, 2, "s3", "s1"), "but for one that may be replaced");
+        assertEquals(Status.APPLIED, free(B, 2, "s3", "s1"), "the request names the session that it may replace");
         assertEquals(List.of("unbound s1 REPLACED", "bound s3"), journal.take());
         assertEquals(Status.DEPOSED, free(A, 7, "s4", "s3"));
         assertEquals(1, sessions.size());
@@ -79,7 +79,7 @@ final class SessionCommandsTest {
         Binding binding = sessions.binding("alice@x", "phone");
         assertNotNull(binding);
         assertArrayEquals(priority, binding.attributes());
-        assertEquals(4, binding.index(), "an update is no bind");
+        assertEquals(4, binding.index(), "an update does not bind");
         assertEquals(Status.APPLIED, machine.status(new Command.Unbind("alice@x", "phone", "s2")));
         assertEquals(List.of("updated s2 0 -> 1", "unbound s2 CLOSED"), journal.take());
         assertEquals(0, sessions.size());
@@ -92,7 +92,7 @@ final class SessionCommandsTest {
         machine.attach(B, "c2");
         machine.attach(A, "c3");
         assertEquals(List.of("c3", "c2", "c1"), connections());
-        assertEquals(Status.NOTHING, machine.attach(A, "c1"), "attached already");
+        assertEquals(Status.NOTHING, machine.attach(A, "c1"), "the component is already attached");
         assertEquals(Status.APPLIED, machine.status(new Command.Detach("cb1.x", "c3")));
         assertEquals(Status.NOTHING, machine.status(new Command.Detach("cb1.x", "c3")));
         assertEquals(List.of("c2", "c1"), connections());
@@ -129,7 +129,7 @@ final class SessionCommandsTest {
         other.state.listen(new Directory.Listener() {
             @Override
             public void bound(Binding binding) {
-                throw new IllegalStateException("as wanted by the test");
+                throw new IllegalStateException("expected by this test");
             }
         });
         EventRecorder after = EventRecorder.of(other.state);

@@ -101,7 +101,7 @@ final class SnapshotTest {
                         "lost node2 15"),
                 journal.take());
         TestMachine.restore(behind.state, 19, TestMachine.snapshot(ahead.state));
-        assertEquals(List.of(), journal.take(), "the same again is no difference");
+        assertEquals(List.of(), journal.take(), "restoring the same snapshot reports no difference");
     }
 
     @Test
@@ -166,7 +166,7 @@ final class SnapshotTest {
     }
 
     @Test
-    void noBytesMakeRestoringThrowAnythingElse() throws IOException {
+    void restoringArbitraryBytesThrowsOnlyTheExpectedException() throws IOException {
         byte[] snapshot = TestMachine.snapshot(full().state);
         Property.forAll(1, 5_000, random -> damaged(snapshot, random), bytes -> {
             try {

@@ -36,7 +36,7 @@ final class SortedRowsTest {
                 model.put(key, row);
                 assertSame(row, rows.get(key));
             }
-            assertEquals(listed, before.list(), "the old tree is as it was");
+            assertEquals(listed, before.list(), "the old tree is unchanged");
         }
         assertEquals(List.copyOf(model.values()), rows.list());
         assertEquals(model.size(), rows.size());

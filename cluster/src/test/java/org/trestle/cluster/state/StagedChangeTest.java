@@ -55,12 +55,12 @@ final class StagedChangeTest {
         tables.stage("b", 0, put("bob", 3)).toCompletableFuture().join();
         assertFalse(commit("a", 2).applied());
         assertNull(tables.get("users", "alice"));
-        assertFalse(commit("b", 1).applied(), "what is left over goes with whoever is first");
+        assertFalse(commit("b", 1).applied(), "the first commit discards all staged chunks");
         assertEquals(List.of(), tables.rows(StagedChange.TABLE));
     }
 
     @Test
-    void anImageStaysAsItWas() {
+    void aStateImageIsImmutable() {
         tables.commit(put("alice", 3));
         TablesImage image = tables.image();
         tables.commit(put("bob", 3));

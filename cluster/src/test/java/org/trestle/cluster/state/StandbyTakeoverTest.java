@@ -95,9 +95,9 @@ final class StandbyTakeoverTest {
         assertEquals(List.of("moved s1 " + B + " -> " + C), journal.take());
         assertFalse(phone().waiting());
         assertEquals(index, phone().index(), "it is the same session");
-        assertEquals(Status.NOTHING, move(C, "s1"), "it is there");
-        assertEquals(Status.NOTHING, move(B, "s2"), "another one");
-        assertEquals(Status.APPLIED, move(B, "s1"), "also from a node that lives");
+        assertEquals(Status.NOTHING, move(C, "s1"), "the session is already on that node");
+        assertEquals(Status.NOTHING, move(B, "s2"), "an unknown session");
+        assertEquals(Status.APPLIED, move(B, "s1"), "a session can also move from a live node");
     }
 
     @Test
@@ -138,7 +138,7 @@ final class StandbyTakeoverTest {
     }
 
     @Test
-    void anOlderMemberDecidesAlike() {
+    void anOlderMemberMakesTheSameDecision() {
         machine.bind(A, "phone", "s1");
         assignStandby(B, A);
         level(C, 1);

@@ -65,13 +65,13 @@ final class StateBudgetTest {
         recordLimit(B, 50 << 20);
         int messages = fill(MESSAGES, "u%s/1");
         int accounts = fill("users", "u%s");
-        assertEquals(261, messages, "half of it");
+        assertEquals(261, messages, "half of the budget");
         assertTrue(accounts > 200, "accounts: " + accounts);
         assertEquals(Status.FULL, put(MESSAGES, "u/1", BIG).status());
         assertEquals(Status.FULL, put("of-account.rosters", "u1", BIG).status());
         assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
         assertEquals(Status.APPLIED, put("users", "u1", BIG + 500).status(), "a new password");
-        assertEquals(Status.APPLIED, put("of-account.offline-taker", "u1", 100).status(), "or nothing is delivered");
+        assertEquals(Status.APPLIED, put("of-account.offline-taker", "u1", 100).status(), "otherwise offline messages could not be delivered");
         assertEquals(Status.APPLIED, put(MESSAGES, "u1/1", BIG - 1).status(), "smaller than before");
         Change gone = Change.of()
                 .delete(MESSAGES, "u2/1")
@@ -83,7 +83,7 @@ final class StateBudgetTest {
     }
 
     @Test
-    void fullRoomsRefuseNoCommandOfAnOperator() {
+    void aFullRoomShareDoesNotBlockOperatorCommands() {
         recordLimit(A, 50 << 20);
         recordLimit(B, 50 << 20);
         List<Resource> refusals = new ArrayList<>();
@@ -154,7 +154,7 @@ final class StateBudgetTest {
     }
 
     @Test
-    void noAccountTakesAllTheRoom() {
+    void oneAccountCannotUseTheWholeBudget() {
         recordLimit(A, 100 << 20);
         recordLimit(B, 100 << 20);
         int kept = fill(MESSAGES, "greedy/%s");
@@ -178,7 +178,7 @@ final class StateBudgetTest {
     }
 
     @Test
-    void aNodeThatCameByASnapshotDecidesAlike() throws IOException {
+    void aNodeRestoredFromASnapshotMakesTheSameDecisions() throws IOException {
         recordLimit(A, 20 << 20);
         recordLimit(B, 20 << 20);
         fill(MESSAGES, "u%s/1");

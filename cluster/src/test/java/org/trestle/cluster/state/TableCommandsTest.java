@@ -54,17 +54,17 @@ final class TableCommandsTest {
     }
 
     @Test
-    void deletingWhatIsNotThereIsNoEvent() {
+    void deletingAMissingRowCausesNoEvent() {
         assertEquals(Status.APPLIED, machine.status(write(Change.of().delete("users", "a"))));
         assertEquals(List.of(), journal.take());
         assertEquals(0, state.tables().tables().size());
         machine.put("a", "1");
         machine.status(write(Change.of().delete("users", "a")));
-        assertEquals(0, state.tables().tables().size(), "a table without rows is no table");
+        assertEquals(0, state.tables().tables().size(), "a table without rows does not exist");
     }
 
     @Test
-    void aReaderKeepsTheRowsThatItTook() {
+    void aReadersRowsAreUnaffectedByLaterWrites() {
         machine.put("a", "1");
         machine.put("b", "1");
         SortedRows taken = state.tables().table("users");

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class CallBackTest {
 
     @Test
-    void aNodeThatDialsIsDialledWithoutAPause() throws Exception {
+    void anIncomingConnectionCancelsTheReconnectBackoff() throws Exception {
         try (Mesh mesh = new Mesh()) {
             TransportLimits usual = TransportLimits.defaults();
             Duration never = Duration.ofHours(1);
@@ -48,7 +48,7 @@ final class CallBackTest {
     private static void until(BooleanSupplier condition) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Mesh.SECONDS);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() - end < 0, "in vain");
+            assertTrue(System.nanoTime() - end < 0, "timed out waiting for the condition");
             LockSupport.parkNanos(1_000_000);
         }
     }

@@ -26,19 +26,19 @@ final class ClockSkewDetectorTest {
     }
 
     @Test
-    void aClockTwoDaysBehindIsNamedWithWhatToType() {
+    void aClockTwoDaysBehindIsReportedWithARemedy() {
         Instant now = MADE.minus(Duration.ofDays(2));
         String words = refusal(now);
         assertTrue(words.contains("the clock here is behind by 2 days or more"), words);
         assertTrue(words.contains("this machine says 2026-11-19T15:30:00Z") && words.contains("timedatectl"), words);
         assertEquals(words, watch.problem(now.plusSeconds(1)));
         refusal(now.plusSeconds(1));
-        assertEquals(List.of(words), received, "once, not with each attempt");
-        assertNull(watch.problem(MADE.plusSeconds(1)), "the clock was set");
+        assertEquals(List.of(words), received, "reported once, not for each attempt");
+        assertNull(watch.problem(MADE.plusSeconds(1)), "the clock was corrected");
     }
 
     @Test
-    void aClockAheadOfTheEndIsNamedToo() {
+    void aClockBeyondTheCertificatesExpiryIsReported() {
         String words = refusal(ENDS.plus(Duration.ofHours(5)));
         assertTrue(words.contains("the clock here is ahead by 5 h or more"), words);
     }

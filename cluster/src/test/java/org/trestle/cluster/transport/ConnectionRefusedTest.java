@@ -28,7 +28,7 @@ final class ConnectionRefusedTest {
     }
 
     @Test
-    void knowsARefusalInEveryLanguage() {
+    void recognizesARefusalInEveryLanguage() {
         assertTrue(ConnectionRefused.is(new ConnectException("Verbindungsaufbau abgelehnt: /127.0.0.1:1")));
         assertTrue(ConnectionRefused.is(
                 new ConnectException("finishConnect(..) failed with error(-111): Connexion refusée: /127.0.0.1:1")));
@@ -43,7 +43,7 @@ final class ConnectionRefusedTest {
     }
 
     @Test
-    void knowsWhatBothKindsOfLoopsThrow() throws Exception {
+    void recognizesTheExceptionsOfBothEventLoopTypes() throws Exception {
         int closed;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             closed = socket.getLocalPort();

@@ -80,11 +80,11 @@ final class FrameDecoderTest {
             feed(new byte[] {next});
         }
         assertEquals(3, seen.frames.size());
-        assertEquals(three().length, seen.heard, "every byte is a sign of life");
+        assertEquals(three().length, seen.heard, "every received byte counts as activity");
     }
 
     @Test
-    void takesTheLongestFrameAndNotOneByteMore() {
+    void acceptsTheMaximumFrameSizeAndNoMore() {
         feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - Frames.FIXED - 1)));
         assertEquals(1, seen.frames.size());
         feed(frame(FrameKind.TELL, "s", 0, "x".repeat(LIMIT - Frames.FIXED)));
@@ -93,7 +93,7 @@ final class FrameDecoderTest {
     }
 
     @Test
-    void refusesALengthBeforeItReadsOrKeepsWhatFollows() {
+    void refusesAnExcessiveLengthBeforeBufferingTheBody() {
         for (int length : new int[] {0, 1, Frames.FIXED - 1, LIMIT + 1, Integer.MAX_VALUE, -1, Integer.MIN_VALUE}) {
             Seen hostile = new Seen();
             EmbeddedChannel link = new EmbeddedChannel(new FrameDecoder(LIMIT, hostile));
@@ -101,9 +101,9 @@ final class FrameDecoderTest {
             assertEquals(1, hostile.faults.size(), "length " + length);
             ByteBuf more = Unpooled.wrappedBuffer(three());
             link.writeInbound(more);
-            assertEquals(0, more.refCnt(), "what follows is dropped");
-            assertEquals(List.of(), hostile.frames, "and never decoded");
-            assertEquals(1, hostile.faults.size(), "told once");
+            assertEquals(0, more.refCnt(), "later input is dropped");
+            assertEquals(List.of(), hostile.frames, "later input is never decoded");
+            assertEquals(1, hostile.faults.size(), "the error is reported once");
             link.finishAndReleaseAll();
         }
     }

@@ -53,7 +53,7 @@ final class FrameWriterTest {
     }
 
     @Test
-    void flushesOnceForAllFramesOfATurn() {
+    void flushesOncePerEventLoopIteration() {
         FrameWriter outbox = new FrameWriter(channel, 1 << 20, METERS);
         for (int i = 0; i < 100; i++) {
             assertTrue(outbox.add(FrameKind.TELL, "bus", 0, new byte[100]));
@@ -96,7 +96,7 @@ final class FrameWriterTest {
     }
 
     @Test
-    void refusesWhatIsTooMuchAndReleasesIt() {
+    void refusesAndReleasesFramesBeyondTheLimit() {
         counting.blocked = true;
         FrameWriter outbox = new FrameWriter(channel, 10_000, METERS);
         int taken = 0;
@@ -113,6 +113,6 @@ final class FrameWriterTest {
         outbox.close();
         written();
         channel.close();
-        assertFalse(outbox.add(FrameKind.TELL, "bus", 0, new byte[1]), "the channel is gone");
+        assertFalse(outbox.add(FrameKind.TELL, "bus", 0, new byte[1]), "the channel is closed");
     }
 }

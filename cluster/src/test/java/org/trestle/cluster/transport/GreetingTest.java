@@ -61,7 +61,7 @@ final class GreetingTest {
     }
 
     @Test
-    void aLaterReleaseThatKnowsThisVersionIsSpokenTo() throws Exception {
+    void aLaterReleaseThatSupportsThisVersionIsAccepted() throws Exception {
         try (SSLSocket socket = greet(Frames.VERSION + 7, REQUESTS, Frames.VERSION)) {
             assertEquals(Frames.VERSION, version(socket));
             ByteBuf question = Unpooled.buffer();

@@ -108,14 +108,14 @@ final class JoiningNodeTest {
     @Test
     void acceptsOnlyJoinRequests() throws Exception {
         policy.open = true;
-        assertEquals(Kind.TIMEOUT, failure(ask(invited, "secret", new byte[0])).kind(), "cut off without a word");
+        assertEquals(Kind.TIMEOUT, failure(ask(invited, "secret", new byte[0])).kind(), "disconnected without a response");
         assertEquals(
                 Kind.TIMEOUT, failure(ask(invited, "nonsense", new byte[0])).kind());
         assertTrue(failure(ask(invited, "hello", new byte[70_000])).getMessage().contains("too long"));
     }
 
     @Test
-    void doesNotAskAClusterOtherThanTheInviting() throws Exception {
+    void sendsNoRequestToAClusterOtherThanTheInvitingOne() throws Exception {
         policy.open = true;
         JoinTrust other = new JoinTrust.Invited(ClusterCa.create(Instant.now()).fingerprint());
         CompletableFuture<Void> asked = new CompletableFuture<>();
@@ -130,12 +130,12 @@ final class JoiningNodeTest {
                 LONG));
         assertEquals(Kind.UNREACHABLE, why.kind());
         assertTrue(why.getMessage().contains("a different cluster"), why.getMessage());
-        assertFalse(asked.isDone(), "nothing was said to it");
+        assertFalse(asked.isDone(), "nothing was sent to the other cluster");
     }
 
     /** {@code xmpp cluster status} lists the ports of clients. */
     @Test
-    void saysThatAPortIsForClients() throws Exception {
+    void reportsThatAPortIsForClients() throws Exception {
         SSLContext clients =
                 PeerTls.context(UnusualCertificates.selfSigned("xmpp1.example.com"), PinnedTrust.of(any -> true));
         try (ServerSocket port = clients.getServerSocketFactory().createServerSocket(0)) {
@@ -181,7 +181,7 @@ final class JoiningNodeTest {
             CompletionStage<byte[]> answer = waiting.request(Mesh.address(a), invited, "never", body, LONG);
             await(asked);
             time.advance(LONG);
-            assertEquals(Kind.TIMEOUT, failure(answer).kind(), "it was asked, and may have been done");
+            assertEquals(Kind.TIMEOUT, failure(answer).kind(), "the request was sent, so its outcome is unknown");
         }
     }
 
@@ -260,7 +260,7 @@ final class JoiningNodeTest {
     }
 
     @Test
-    void letsHoldersOfTheTrustBundleInWithoutAToken() throws Exception {
+    void admitsNodesInTheTrustBundleWithoutAToken() throws Exception {
         TlsCredential here = UnusualCertificates.selfSigned("xmpp1.example.com");
         TlsCredential there = xmppCertificate();
         TlsCredential unauthenticated = xmppCertificate();
@@ -299,7 +299,7 @@ final class JoiningNodeTest {
     }
 
     @Test
-    void cutsOffATrustedGuestWithoutACertificate() throws Exception {
+    void disconnectsAJoiningNodeWithoutACertificate() throws Exception {
         policy.credential = xmppCertificate();
         try (SSLSocket socket = guestSocket(JoinKind.TRUSTED)) {
             assertThrows(IOException.class, () -> {
@@ -362,7 +362,7 @@ final class JoiningNodeTest {
         for (int i = 0; i < TransportLimits.defaults().guests(); i++) {
             assertTrue(desk.enter());
         }
-        assertFalse(desk.enter(), "the desk is full");
+        assertFalse(desk.enter(), "the concurrency limit is reached");
         desk.leave();
         for (int i = TransportLimits.defaults().guests();
                 i < TransportLimits.defaults().guestsPerMinute();
@@ -370,7 +370,7 @@ final class JoiningNodeTest {
             assertTrue(desk.enter());
             desk.leave();
         }
-        assertFalse(desk.enter(), "too many this minute");
+        assertFalse(desk.enter(), "the rate limit is reached");
         time.advance(Duration.ofSeconds(60));
         assertTrue(desk.enter());
 

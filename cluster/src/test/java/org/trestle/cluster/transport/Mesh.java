@@ -91,7 +91,7 @@ final class Mesh implements AutoCloseable {
             }
             throw failed;
         }
-        throw new AssertionError("it succeeded");
+        throw new AssertionError("the operation succeeded unexpectedly");
     }
 
     /** Meters of one transport. */

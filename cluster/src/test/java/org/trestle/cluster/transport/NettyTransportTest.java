@@ -46,7 +46,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void asksAndAnswersInBothDirections() throws Exception {
+    void exchangesRequestsInBothDirections() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         a.handle(
@@ -58,8 +58,8 @@ final class NettyTransportTest {
         mesh.introduce();
         assertEquals(A.value(), new String(await(a.request(B, "who", new byte[0], LONG)), UTF));
         assertEquals(B.value(), new String(await(b.request(A, "who", new byte[0], LONG)), UTF));
-        assertTrue(a.lastHeard(B) != 0 && b.lastHeard(A) != 0, "both heard each other");
-        assertEquals(0, a.lastHeard(C), "who is not in the book was never heard");
+        assertTrue(a.lastHeard(B) != 0 && b.lastHeard(A) != 0, "each node has received data from the other");
+        assertEquals(0, a.lastHeard(C), "nothing was received from a node outside the address book");
     }
 
     @Test
@@ -100,7 +100,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void tellsWhyAHandlerFailed() throws Exception {
+    void reportsWhyAHandlerFailed() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         b.handle("fails", (from, body) -> CompletableFuture.failedFuture(new IOException("the disk is full")));
@@ -191,8 +191,8 @@ final class NettyTransportTest {
         await(asked);
         NodeAddress address = Mesh.address(b);
         await(b.close());
-        assertEquals(Kind.TIMEOUT, failure(open).kind(), "it was sent: nobody knows what became of it");
-        assertEquals(B, await(refused), "the next dial finds nobody");
+        assertEquals(Kind.TIMEOUT, failure(open).kind(), "the request was sent, so its outcome is unknown");
+        assertEquals(B, await(refused), "the next connection attempt is refused");
         assertEquals(
                 Kind.REFUSED, failure(a.request(B, "echo", new byte[0], LONG)).kind());
 
@@ -201,7 +201,7 @@ final class NettyTransportTest {
         again.handle("echo", NettyTransportTest::echo);
         again.addresses(Map.of(A, Mesh.address(a)));
         await(again.start(address));
-        assertArrayEquals(new byte[] {5}, await(a.request(B, "echo", new byte[] {5}, LONG)), "asked at once");
+        assertArrayEquals(new byte[] {5}, await(a.request(B, "echo", new byte[] {5}, LONG)), "a request succeeds immediately after the restart");
         await(again.close());
     }
 
@@ -258,7 +258,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void countsItsLinksWhileItLives() throws Exception {
+    void publishesLinkMetricsUntilItIsClosed() throws Exception {
         SimpleMeterRegistry meters = mesh.meters();
         TransportLimits limits = TransportLimits.defaults();
         NettyTransport a = new NettyTransport(mesh.identity(A), mesh.group, mesh.timers, limits, meters);
@@ -277,7 +277,7 @@ final class NettyTransportTest {
     }
 
     @Test
-    void becomesAnotherNodeAtRunTime() throws Exception {
+    void changesItsIdentityAtRunTime() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         b.handle(

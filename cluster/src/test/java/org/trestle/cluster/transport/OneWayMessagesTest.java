@@ -112,7 +112,7 @@ final class OneWayMessagesTest {
     }
 
     @Test
-    void takesMessagesFromThreadsThatAreNoLoop() throws Exception {
+    void acceptsMessagesFromThreadsOutsideTheEventLoops() throws Exception {
         NettyTransport a = mesh.open(A);
         NettyTransport b = mesh.open(B);
         CompletableFuture<Integer> received = new CompletableFuture<>();
@@ -192,12 +192,12 @@ final class OneWayMessagesTest {
         loop.execute(() -> a.onWritable(B, () -> room.complete(a.writable(B))));
         assertFalse(room.isDone());
         release.countDown();
-        assertTrue(await(room), "told when there is room");
+        assertTrue(await(room), "the sender is notified when there is room");
         CompletableFuture<Void> last = new CompletableFuture<>();
         b.onMessage("last", (from, body) -> last.complete(null));
         loop.execute(() -> a.send(B, "last", Unpooled.EMPTY_BUFFER));
         await(last);
-        assertEquals(accepted, received.get(), "what was taken was delivered, and in order");
+        assertEquals(accepted, received.get(), "all accepted messages were delivered in order");
         await(b.close());
         slow.shutdownGracefully(0, Mesh.SECONDS, TimeUnit.SECONDS).get(Mesh.SECONDS, TimeUnit.SECONDS);
     }

@@ -81,7 +81,7 @@ final class ProcessExitDetectionTest {
         await(refused);
         for (int dial = 0; dial < 50; dial++) {
             Mesh.failure(a.request(B, "echo", new byte[0], Duration.ofSeconds(60)));
-            assertFalse(a.hasExited(B), "it may live on, with another identity or port");
+            assertFalse(a.hasExited(B), "the process may still run, with another identity or port");
         }
     }
 
@@ -97,7 +97,7 @@ final class ProcessExitDetectionTest {
             await(refused);
             for (int dial = 0; dial < 50; dial++) {
                 Mesh.failure(a.request(B, "echo", new byte[0], Duration.ofSeconds(60)));
-                assertFalse(a.hasExited(B), "it lives");
+                assertFalse(a.hasExited(B), "the process is running");
             }
         }
     }

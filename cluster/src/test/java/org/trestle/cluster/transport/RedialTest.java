@@ -49,7 +49,7 @@ final class RedialTest {
     private Duration nextPause() throws Exception {
         for (; ; ) {
             Duration delay = time.delays.poll(Mesh.SECONDS, TimeUnit.SECONDS);
-            assertTrue(delay != null, "no pause was begun");
+            assertTrue(delay != null, "no backoff was started");
             if (!delay.equals(LIMITS.handshakeTime())) {
                 return delay;
             }
@@ -57,7 +57,7 @@ final class RedialTest {
     }
 
     @Test
-    void pausesLongerAndLongerUpToASecond() throws Exception {
+    void backsOffUpToOneSecond() throws Exception {
         RequestLink link = link(freePort(), mesh.identity(A));
         link.loop().execute(link::connect);
         List<Long> pauses = new ArrayList<>();
@@ -71,7 +71,7 @@ final class RedialTest {
     }
 
     @Test
-    void dialsAtOnceForARequest() throws Exception {
+    void connectsImmediatelyForARequest() throws Exception {
         RequestLink link = link(freePort(), mesh.identity(A));
         BlockingQueue<Long> refused = new LinkedBlockingQueue<>();
         link.context().refusedListeners.add(node -> refused.add(time.nanos()));
@@ -90,7 +90,7 @@ final class RedialTest {
     }
 
     @Test
-    void givesARequestUpAtItsTimeAndNotBefore() throws Exception {
+    void timesOutARequestExactlyAtItsDeadline() throws Exception {
         NettyTransport b = mesh.open(B);
         NettyTransport a = mesh.open(mesh.identity(A), time, LIMITS);
         CompletableFuture<Void> asked = new CompletableFuture<>();
@@ -111,7 +111,7 @@ final class RedialTest {
     }
 
     @Test
-    void doesNotTakeAnUnsentRequestForASentOne() throws Exception {
+    void doesNotReportAnUnsentRequestAsSent() throws Exception {
         try (ServerSocket silent = new ServerSocket(0)) {
             RequestLink link = link(silent.getLocalPort(), mesh.identity(A));
             CompletionStage<byte[]> answer = link.submit("s", new byte[0], Duration.ofMillis(200));
@@ -126,13 +126,13 @@ final class RedialTest {
                 continue;
             }
             time.advance(LIMITS.handshakeTime());
-            assertTrue(failure(second).getMessage().contains("no answer within 3000 ms"), "the handshake's limit");
+            assertTrue(failure(second).getMessage().contains("no answer within 3000 ms"), "the handshake timeout");
             link.loop().execute(() -> link.close("over"));
         }
     }
 
     @Test
-    void dialsAgainWhenAPeerHasGoneSilentUnderALiveConnection() throws Exception {
+    void reconnectsWhenAConnectedPeerStopsResponding() throws Exception {
         NettyTransport b = mesh.open(B);
         NettyTransport a = mesh.open(mesh.identity(A), time, LIMITS);
         BlockingQueue<CompletableFuture<byte[]>> held = new LinkedBlockingQueue<>();
@@ -155,7 +155,7 @@ final class RedialTest {
         time.advance(LIMITS.silence().minusSeconds(1));
         assertEquals(Kind.TIMEOUT, failure(second).kind());
         PeerException lost = failure(rides);
-        assertEquals(Kind.TIMEOUT, lost.kind(), "three seconds without a byte: the connection is given up");
+        assertEquals(Kind.TIMEOUT, lost.kind(), "the connection is closed after three seconds without input");
         assertTrue(lost.getMessage().contains("connection was lost"), lost.getMessage());
         await(a.request(B, "echo", new byte[0], Duration.ofSeconds(9)));
     }

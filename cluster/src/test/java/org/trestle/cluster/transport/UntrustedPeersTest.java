@@ -65,7 +65,7 @@ final class UntrustedPeersTest {
 
     @AfterEach
     void close() throws Exception {
-        assertEquals(0, asked.get(), "no stranger was listened to");
+        assertEquals(0, asked.get(), "no request of an untrusted peer was handled");
         mesh.close();
     }
 
@@ -94,7 +94,7 @@ final class UntrustedPeersTest {
             socket.getOutputStream().write(question());
             socket.getOutputStream().flush();
             InputStream in = socket.getInputStream();
-            assertEquals(-1, in.read(), "not a byte of an answer");
+            assertEquals(-1, in.read(), "no response was sent");
         } catch (SocketTimeoutException open) {
             throw new AssertionError("the connection stayed open", open);
         } catch (IOException cut) {
@@ -107,18 +107,18 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void cutsOffAClientWithoutACertificate() throws Exception {
+    void disconnectsAClientWithoutACertificate() throws Exception {
         assertCutOff(client(null));
     }
 
     @Test
-    void cutsOffAClientOfAnotherCluster() throws Exception {
+    void disconnectsAClientOfAnotherCluster() throws Exception {
         ClusterCa foreign = ClusterCa.create(Instant.now());
         assertCutOff(client(credential(NodeIdentity.create(B, foreign, Instant.now()))));
     }
 
     @Test
-    void cutsOffAClientWhoseForgedIssuerHasTheNameOfOurs() throws Exception {
+    void disconnectsAClientWhoseIssuerForgesTheNameOfTheCa() throws Exception {
         KeyPair own = UnusualCertificates.keys("EC", 256);
         assertCutOff(client(UnusualCertificates.node(
                 UnusualCertificates.name(mesh.ca),
@@ -131,13 +131,13 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void cutsOffANodeThatIsNotInTheBook() throws Exception {
+    void disconnectsANodeOutsideTheAddressBook() throws Exception {
         assertCutOff(client(credential(mesh.identity(C))));
         assertTrue(mesh.rejected(TransportMeters.Reason.NOT_A_MEMBER) >= 1);
     }
 
     @Test
-    void cutsOffCertificatesThatAreExpiredNotYetValidOrForAnotherPurpose() throws Exception {
+    void rejectsCertificatesThatAreExpiredNotYetValidOrForAnotherPurpose() throws Exception {
         String uri = "urn:trestle:node:" + B;
         assertCutOff(client(UnusualCertificates.signed(mesh.ca, uri, day(-3), day(-2), CLIENT)));
         assertCutOff(client(UnusualCertificates.signed(mesh.ca, uri, day(2), day(3), CLIENT)));
@@ -147,14 +147,14 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void doesNotTakeTheAuthorityForANode() {
+    void doesNotAcceptTheCaCertificateAsANode() {
         PeerTrust trust =
                 new PeerTrust(List.of(mesh.ca.certificate()), Instant::now, new ClockSkewDetector(words -> {}));
         assertThrows(CertificateException.class, () -> trust.node(mesh.ca.certificate(), false));
     }
 
     @Test
-    void cutsOffOlderTls() throws Exception {
+    void rejectsOlderTlsVersions() throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(new KeyManager[] {credential(mesh.identity(B)).keys()}, new TrustManager[] {ANYBODY}, null);
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", a.port());
@@ -164,14 +164,14 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void cutsOffAClientWithoutTls() throws Exception {
+    void disconnectsAClientWithoutTls() throws Exception {
         Socket socket = new Socket("127.0.0.1", a.port());
         socket.setSoTimeout(60_000);
         assertCutOff(socket);
     }
 
     @Test
-    void cutsOffJoiningNodesWithoutAnOpenInvitation() throws Exception {
+    void disconnectsJoiningNodesWithoutAnOpenInvitation() throws Exception {
         for (JoinKind kind : JoinKind.values()) {
             SSLSocket socket = client(null);
             var parameters = socket.getSSLParameters();
@@ -184,7 +184,7 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void cutsOffANodeThatSaysTooMuchBeforeItGreets() throws Exception {
+    void disconnectsANodeThatSendsTooMuchBeforeItsGreeting() throws Exception {
         SSLSocket socket = client(credential(mesh.identity(B)));
         socket.startHandshake();
         try (socket) {
@@ -195,7 +195,7 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void cutsOffANodeThatUsesALinkForSomethingElse() throws Exception {
+    void disconnectsANodeThatMisusesALink() throws Exception {
         SSLSocket socket = client(credential(mesh.identity(B)));
         ByteBuf out = Unpooled.buffer();
         Frames.head(out, FrameKind.HELLO, "", 0, 2);
@@ -234,12 +234,12 @@ final class UntrustedPeersTest {
                 Socket second = new Socket("127.0.0.1", c.port())) {
             for (int limited = 0; limited < 2; ) {
                 Duration delay = time.delays.poll(Mesh.SECONDS, TimeUnit.SECONDS);
-                assertTrue(delay != null, "both have a limit");
+                assertTrue(delay != null, "both connections have a timeout");
                 limited += delay.equals(quick.handshakeTime()) ? 1 : 0;
             }
             try (Socket third = new Socket("127.0.0.1", c.port())) {
                 third.setSoTimeout(60_000);
-                assertEquals(-1, third.getInputStream().read(), "the third is not even waited for");
+                assertEquals(-1, third.getInputStream().read(), "the third connection is closed immediately");
             }
             time.advance(quick.handshakeTime());
             for (Socket silent : List.of(first, second)) {
@@ -251,7 +251,7 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void doesNotSpeakToAnotherNodeAtThePeersAddress() throws Exception {
+    void rejectsAnotherNodeAtThePeersAddress() throws Exception {
         NettyTransport c = mesh.open(C);
         NettyTransport b = mesh.open(B);
         c.addresses(Map.of(B, Mesh.address(b)));
@@ -266,7 +266,7 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void doesNotSpeakToAServerOfAnotherCluster() throws Exception {
+    void rejectsAServerOfAnotherCluster() throws Exception {
         ClusterCa foreign = ClusterCa.create(Instant.now());
         NettyTransport impostor =
                 mesh.open(NodeIdentity.create(A, foreign, Instant.now()), mesh.timers, TransportLimits.defaults());
@@ -278,7 +278,7 @@ final class UntrustedPeersTest {
     }
 
     @Test
-    void listensToARealNodeMeanwhile() throws Exception {
+    void stillServesATrustedNode() throws Exception {
         for (int i = 0; i < 20; i++) {
             assertCutOff(client(null));
         }

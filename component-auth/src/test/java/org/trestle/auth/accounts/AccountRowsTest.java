@@ -73,7 +73,7 @@ final class AccountRowsTest {
     }
 
     @Test
-    void anAccountThatCannotBeReadSaysWhy() {
+    void anUnreadableAccountReportsTheCause() {
         for (String cut : new String[] {"", "02", "0200", "0200" + KEYS.substring(2)}) {
             assertTrue(unreadable(cut).startsWith("account " + JID + " is damaged: "), unreadable(cut));
         }
@@ -91,7 +91,7 @@ final class AccountRowsTest {
     }
 
     @Test
-    void whetherAnAccountMayBeUsed() {
+    void encodesTheAccountStatus() {
         assertEquals("0100", hex(AccountStatus.DEFAULT.encode()));
         assertEquals("0101", hex(new AccountStatus(true, null).encode()));
         assertEquals("01020000000102030405", hex(AccountStatus.guest(THEN).encode()));
@@ -104,7 +104,7 @@ final class AccountRowsTest {
     }
 
     @Test
-    void whenAnAccountWasSeen() {
+    void encodesTheLastSeenTime() {
         LocalTables tables = new LocalTables();
         Change.Builder change = Change.of();
         new LastSeen(THEN, null).write(change, JID);
@@ -120,7 +120,7 @@ final class AccountRowsTest {
     }
 
     @Test
-    void theKeysOfAnotherForm() {
+    void encodesAlternateKeys() {
         LocalTables tables = new LocalTables();
         ScramKeys both = keys().withAlternate(keys());
         tables.commit(

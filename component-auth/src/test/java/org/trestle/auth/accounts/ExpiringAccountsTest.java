@@ -43,7 +43,7 @@ final class ExpiringAccountsTest {
         assertEquals(List.of(guest), accounts.list());
         assertNotNull(accounts.keys("guest@trestle.test"));
         now = in(60);
-        assertNull(accounts.keys("guest@trestle.test"), "before anybody has removed it");
+        assertNull(accounts.keys("guest@trestle.test"), "the account is unusable even before it is deleted");
         assertEquals(now, guests.next());
         assertEquals(1, got(guests.removeExpired(now)));
         assertFalse(accounts.exists("guest@trestle.test"));
@@ -110,7 +110,7 @@ final class ExpiringAccountsTest {
         try (ExpiringAccounts restarted = new ExpiringAccounts(tables)) {
             assertEquals(in(60), restarted.next());
             assertEquals(1, got(restarted.removeExpired(in(3600))));
-            assertNull(guests.next(), "the other one has heard of it");
+            assertNull(guests.next(), "the other node has applied the change");
         }
     }
 
@@ -139,7 +139,7 @@ final class ExpiringAccountsTest {
             many.put("of-account.offline", "gone" + i + "@trestle.test/1", new byte[1]);
         }
         got(tables.commit(many.build()));
-        assertEquals(0, got(guests.sweep()), "without any account nothing is known to be left over");
+        assertEquals(0, got(guests.sweep()), "rows are not treated as orphaned while there are no accounts");
         got(accounts.add("alice@trestle.test", "one", false));
         int first = got(guests.sweep());
         assertTrue(first <= AccountData.MAX_ROWS_PER_CHANGE);
@@ -148,7 +148,7 @@ final class ExpiringAccountsTest {
     }
 
     @Test
-    void withoutAQuorumItIsTriedAgain() throws Exception {
+    void isRetriedAfterAQuorumLoss() throws Exception {
         got(accounts.addGuest("guest@trestle.test", "one", in(60)));
         tables.refuse("no quorum");
         assertThrows(ExecutionException.class, () -> got(guests.removeExpired(in(60))));
@@ -157,7 +157,7 @@ final class ExpiringAccountsTest {
     }
 
     @Test
-    void disabledMeansNoLoginAndEnabledBringsItBack() throws Exception {
+    void aDisabledAccountCannotLogInUntilItIsEnabled() throws Exception {
         got(accounts.add("alice@trestle.test", "one", true));
         assertTrue(accounts.isAdmin("alice@trestle.test"));
         got(accounts.enable("alice@trestle.test", true));
@@ -166,14 +166,14 @@ final class ExpiringAccountsTest {
         assertFalse(accounts.isAdmin("alice@trestle.test"));
         assertTrue(accounts.list().get(0).status().disabled());
         got(accounts.passwd("alice@trestle.test", "two"));
-        assertNull(accounts.keys("alice@trestle.test"), "a new password changes nothing of that");
+        assertNull(accounts.keys("alice@trestle.test"), "a new password does not enable the account");
         got(accounts.enable("alice@trestle.test", true));
         assertNotNull(accounts.keys("alice@trestle.test"));
         assertEquals(List.of(), tables.rows(AccountStatus.TABLE));
     }
 
     @Test
-    void aGuestThatIsEnabledAgainStillEnds() throws Exception {
+    void aReenabledGuestStillExpires() throws Exception {
         got(accounts.addGuest("guest@trestle.test", "one", in(60)));
         got(accounts.enable("guest@trestle.test", false));
         got(accounts.enable("guest@trestle.test", true));

@@ -26,7 +26,7 @@ final class ImportFileTest {
             List.of("max@conf.example.com", "p@ss"));
 
     @Test
-    void everyWayToSaveATableIsTheSameTable() throws Exception {
+    void everyFileVariantGivesTheSameTable() throws Exception {
         Random random = new Random(10);
         for (int run = 0; run < 3000; run++) {
             String separator = pick(random, ",", ";", "\t");
@@ -77,7 +77,7 @@ final class ImportFileTest {
     }
 
     @Test
-    void aCodePageIsRefusedWhereItMatters() throws Exception {
+    void aLegacyEncodingIsRefusedWhereItIsAmbiguous() throws Exception {
         byte[] file = "anna@x,plain\njürgen@x,one\nli@x,Grüße\n".getBytes(Charset.forName("windows-1252"));
         ImportFile read = ImportFile.read(file, DOMAINS);
         assertEquals(1, read.entries().size());
@@ -95,7 +95,7 @@ final class ImportFileTest {
                 "\u200Fanna@x,one\u200E",
                 "\"\u202Banna@x\u202C\",one"
             })
-    void peopleWhoWriteFromRightToLeftSaveTheSameTable(String text) throws Exception {
+    void rightToLeftFilesGiveTheSameTable(String text) throws Exception {
         ImportFile read = ImportFile.read(text.getBytes(StandardCharsets.UTF_8), DOMAINS);
         assertEquals(List.of(), read.errors());
         assertEquals("anna@x", read.entries().get(0).jid());
@@ -111,7 +111,7 @@ final class ImportFileTest {
     }
 
     @Test
-    void moreColumnsNeedNames() {
+    void additionalColumnsNeedAHeading() {
         assertTrue(String.valueOf(assertThrows(
                                 AccountException.class,
                                 () -> ImportFile.read(

@@ -59,7 +59,7 @@ final class OperatorsTest {
     }
 
     @Test
-    void anotherPasswordLeavesTheRole() throws Exception {
+    void aPasswordChangeKeepsTheRole() throws Exception {
         got(operators.add("ops", Operator.Role.AUDIT, "secret"));
         got(operators.passwd("ops", "other"));
         assertEquals(new Operator("ops", Operator.Role.AUDIT), operators.find("ops"));
@@ -96,7 +96,7 @@ final class OperatorsTest {
      * Nodes of 0.1.0 list and delete the rows of {@code users}, and delete account data that belongs to none of them.
      */
     @Test
-    void olderNodesSeeNothingOfThem() throws Exception {
+    void operatorAccountsAreInvisibleToOlderNodes() throws Exception {
         got(operators.add("ops", Operator.Role.ADMIN, "5 m² Garten"));
         assertEquals(List.of(), tables.rows(TableAccounts.TABLE));
         assertTrue(tables.names().stream().noneMatch(name -> name.startsWith(Accounts.DATA_TABLE_PREFIX)));

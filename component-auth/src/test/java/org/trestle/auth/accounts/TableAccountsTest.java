@@ -92,7 +92,7 @@ final class TableAccountsTest {
         assertEquals(
                 "alice@trestle.test/1", tables.rows("of-account.things").get(0).key());
         assertEquals(List.of(), tables.rows("of-account.more"));
-        assertEquals(1, tables.rows("things").size(), "of somebody else");
+        assertEquals(1, tables.rows("things").size(), "rows of other tables are kept");
     }
 
     @Test
@@ -107,7 +107,7 @@ final class TableAccountsTest {
     }
 
     @Test
-    void thePasswordItselfIsNowhere() throws Exception {
+    void thePlainPasswordIsNotStored() throws Exception {
         got(accounts.add("alice@trestle.test", "Unmistakable-Password", false));
         byte[] value = Objects.requireNonNull(tables.get("users", "alice@trestle.test"))
                 .value();
@@ -132,7 +132,7 @@ final class TableAccountsTest {
      * is entered.
      */
     @Test
-    void anOlderAccountLearnsTheOtherFormOfItsPassword() throws Exception {
+    void anOlderAccountGetsAlternateKeys() throws Exception {
         ScramKeys older = got(derivation.keys("5 m\u00b2"));
         tables.commit(Change.of()
                 .put("users", "old@trestle.test", new AccountRow(true, older).encode())
@@ -175,7 +175,7 @@ final class TableAccountsTest {
     }
 
     @Test
-    void saysWhatIsWrongAndWhatToType() throws Exception {
+    void errorsNameTheCauseAndTheRemedy() throws Exception {
         got(accounts.add("alice@trestle.test", "one", false));
         assertTrue(refused(accounts.add("ALICE@trestle.test", "one", false))
                 .contains("exists already; to change its password, type: xmpp user passwd alice@trestle.test"));
@@ -232,7 +232,7 @@ final class TableAccountsTest {
                 report.errors().get(0).toString());
         assertTrue(fits("alice@x", "one"));
         assertTrue(fits("bob@x", "with,comma and \"quote\""));
-        assertTrue(fits("old@x", "before"), "an import adds");
+        assertTrue(fits("old@x", "before"), "an import only adds accounts");
         assertEquals(
                 1,
                 got(accounts.importAll("old@x,after".getBytes(StandardCharsets.UTF_8), true, soFar -> true))

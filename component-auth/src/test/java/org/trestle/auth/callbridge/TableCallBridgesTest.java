@@ -39,7 +39,7 @@ final class TableCallBridgesTest {
         CallBridges elsewhere = new TableCallBridges(tables, random);
         assertEquals(added, elsewhere.find("cb1"));
         assertEquals(List.of(added), elsewhere.list());
-        assertTrue(added.secret().reveal().matches("[A-Za-z0-9]{16}Ab1"), "the shape that operators know");
+        assertTrue(added.secret().reveal().matches("[A-Za-z0-9]{16}Ab1"), "the format that operators know");
         assertTrue(added.fingerprint().matches("[0-9A-F]{2}-[0-9A-F]{2}"));
     }
 
@@ -62,7 +62,7 @@ final class TableCallBridgesTest {
     }
 
     @Test
-    void anothersSecretIsNamedByItsOwner() throws Exception {
+    void theSecretOfAnotherCallBridgeIsReportedWithItsOwner() throws Exception {
         CallBridge cb1 = got(bridges.add("cb1"));
         got(bridges.add("cb2"));
         CallBridge cb3 = got(bridges.add("cb3"));
@@ -103,7 +103,7 @@ final class TableCallBridgesTest {
         assertInstanceOf(HandshakeResult.WrongSecret.class, bridges.check("cb1", STREAM, digest));
         assertInstanceOf(HandshakeResult.WrongSecret.class, bridges.check("cb1", STREAM, digest.repeat(10_000)));
         HandshakeResult verdict = bridges.check("x\n" + "y".repeat(500), STREAM, digest);
-        assertTrue(verdict.name().length() < 80 && !verdict.description().contains("\n"), "fit for a log");
+        assertTrue(verdict.name().length() < 80 && !verdict.description().contains("\n"), "the text is safe to log");
     }
 
     @Test
@@ -120,7 +120,7 @@ final class TableCallBridgesTest {
         String first = got(bridges.addSecret("cb1", secret)).fingerprint();
         CallBridges elsewhere = new TableCallBridges(new LocalTables(), random);
         assertEquals(first, got(elsewhere.addSecret("cb1", secret)).fingerprint());
-        assertEquals("B7-D1", first, "nodes of every later release say the same");
+        assertEquals("B7-D1", first, "the fingerprint must stay the same in later releases");
         assertNotEquals(
                 first,
                 got(bridges.addSecret("cb2", Secret.of("kvgP1SRzWVabhiPVAb2"))).fingerprint());
@@ -142,7 +142,7 @@ final class TableCallBridgesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "cb1.example.com", "a b", "-a", "a-", "a@b", "a/b", "\u00e9", "a\n", "."})
-    void aNameWithADomainOrOtherSignsIsRefused(String name) throws Exception {
+    void aNameWithADomainOrSpecialCharactersIsRefused(String name) throws Exception {
         String reason = refused(bridges.add(name));
         assertFalse(reason.contains("\n"));
         assertTrue(name.indexOf('.') <= 0 || reason.contains("no domain part: \"cb1\""), reason);
@@ -151,7 +151,7 @@ final class TableCallBridgesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " x", "x ", "a\tb", "a\nb"})
-    void aSecretThatCannotBeMeantIsRefused(String text) {
+    void anImplausibleSecretIsRefused(String text) {
         IllegalArgumentException refusal = assertThrows(IllegalArgumentException.class, () -> Secret.of(text));
         assertTrue(text.isBlank() || !String.valueOf(refusal.getMessage()).contains(text));
     }

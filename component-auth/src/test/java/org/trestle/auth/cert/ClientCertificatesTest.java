@@ -31,7 +31,7 @@ final class ClientCertificatesTest {
     }
 
     @Test
-    void otherNamesCountWhenTheOperatorSaysSo() {
+    void otherNameTypesAreUsedIfConfigured() {
         assertEquals(ALICE, accounts("email", NameSource.XMPP_ADDR, NameSource.EMAIL));
         assertEquals(ALICE, accounts("dns", NameSource.EMAIL, NameSource.DNS));
         assertEquals(ALICE, accounts("common-name", NameSource.COMMON_NAME));
@@ -39,7 +39,7 @@ final class ClientCertificatesTest {
     }
 
     @Test
-    void theFirstKindOfNameThatIsThereCountsAlone() {
+    void onlyTheFirstPresentNameTypeIsUsed() {
         assertEquals(NOBODY, accounts("elsewhere", NameSource.XMPP_ADDR, NameSource.COMMON_NAME));
         assertEquals(
                 List.of("alice@trestle.test", "bob@trestle.test"),
@@ -79,13 +79,13 @@ final class ClientCertificatesTest {
     }
 
     @Test
-    void withoutAuthoritiesOrACertificateThereIsNobody() {
+    void withoutACaOrACertificateNoAccountIsIdentified() {
         assertEquals(NOBODY, ClientCertificates.NONE.accounts(List.of(certificate("one")), DOMAIN));
         assertEquals(NOBODY, certificates(now, NameSource.XMPP_ADDR).accounts(List.of(), DOMAIN));
     }
 
     @Test
-    void damagedNamesAreNoNamesAndNeverThrow() throws Exception {
+    void malformedNamesAreIgnoredAndNeverThrow() throws Exception {
         byte[] name = null;
         for (List<?> each : Objects.requireNonNull(certificate("one").getSubjectAlternativeNames())) {
             name = (byte[]) each.get(1);

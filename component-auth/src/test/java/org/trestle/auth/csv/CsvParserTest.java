@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class CsvParserTest {
 
     @Test
-    void cutsLinesAndFields() {
+    void splitsLinesAndFields() {
         assertEquals(
                 List.of("1:[a, b]", "2:[a, b, c]", "5:[a, b c]", "6:[x]"), read("a,b\r\na,b,c\r\r, ,\n a , b c \nx,,"));
     }
@@ -32,7 +32,7 @@ final class CsvParserTest {
     }
 
     @Test
-    void aWrongLineDoesNotTakeTheNextWithIt() {
+    void aMalformedLineDoesNotAffectTheNext() {
         List<String> read = read("\"open,b\nc,d\n\"x\"y,z\ne,f");
         assertTrue(read.get(0).startsWith("1:!text after a closing quote"), read.get(0));
         assertEquals("2:[c, d]", read.get(1));
@@ -49,7 +49,7 @@ final class CsvParserTest {
     }
 
     @Test
-    void aRecordHasAsManyFieldsAsSomebodyHasContacts() {
+    void aRecordMayHaveAFullRosterOfFields() {
         List<String> contacts = IntStream.range(0, 1000)
                 .mapToObj(i -> (i % 2 == 0 ? "%s" : "\"%s\"").formatted("contact" + i + "@conf.example.com"))
                 .toList();
@@ -78,7 +78,7 @@ final class CsvParserTest {
             CsvParser records = new CsvParser(text.toString(), ",;\t".charAt(random.nextInt(3)));
             int last = 0;
             for (CsvRow row = records.next(); row != null; row = records.next()) {
-                assertTrue(row.line() > last, "numbers go up");
+                assertTrue(row.line() > last, "line numbers increase");
                 assertFalse(row.error() == null && row.fields().isEmpty());
                 last = row.line();
             }

@@ -17,7 +17,7 @@ final class ClusterKeyTest {
     private final ClusterKey other = new ClusterKey(tables, new SecureRandom());
 
     @Test
-    void allNodesDeriveTheSame() throws Exception {
+    void allNodesDeriveTheSameKey() throws Exception {
         one.ensure().toCompletableFuture().get(5, TimeUnit.SECONDS);
         byte[] first = one.derive("purpose", "input");
         other.ensure().toCompletableFuture().get(5, TimeUnit.SECONDS);
@@ -34,7 +34,7 @@ final class ClusterKeyTest {
     }
 
     @Test
-    void theFirstUseMakesTheKey() {
+    void theFirstUseCreatesTheKey() {
         one.derive("purpose", "input");
         assertNotNull(tables.get(".auth", "key"));
     }
@@ -45,6 +45,6 @@ final class ClusterKeyTest {
         assertArrayEquals(one.derive("purpose", "input"), one.derive("purpose", "input"));
         tables.refuse(null);
         one.derive("purpose", "input");
-        assertNotNull(tables.get(".auth", "key"), "made as soon as it can be");
+        assertNotNull(tables.get(".auth", "key"), "the key is stored as soon as there is a quorum");
     }
 }

@@ -28,13 +28,13 @@ final class FreeTextTest {
                 "J\ufffdrgen",
                 "so\u00adft"
             })
-    void namesOfPeopleStayAsTheyAre(String name) {
+    void personalNamesAreUnchanged(String name) {
         assertEquals(name, FreeText.enforced(name));
     }
 
     @ParameterizedTest
     @CsvSource({"e\u0301, \u00e9", "a\u00a0b, a b", "a\u3000b, a b", "\ud83e\udee0e\u0301, \ud83e\udee0\u00e9"})
-    void theSameWordsAreOneText(String typed, String text) {
+    void equivalentTextsAreNormalizedIdentically(String typed, String text) {
         assertEquals(text, FreeText.enforced(typed));
     }
 
@@ -72,7 +72,7 @@ final class FreeTextTest {
 
     /** The oldest supported Java defines the table, and newer versions know all of its characters. */
     @Test
-    void theTableIsThatOfTheOldestJava() {
+    void theUnicodeTableMatchesTheOldestSupportedJava() {
         boolean oldest = Runtime.version().feature() == 17;
         for (int point = 0; point <= Character.MAX_CODE_POINT; point++) {
             boolean known = Character.getType(point) != Character.UNASSIGNED;

@@ -75,7 +75,7 @@ final class PreparedTest {
                 "\u03b2\u03cc\u03bb\u03bf\u03c2.example",
                 "a\u200db.example"
             })
-    void aDomainIsNeverTakenForAnother(String domain) {
+    void distinctDomainsStayDistinct(String domain) {
         assertTrue(reason("a@" + domain).contains("xn--"), reason("a@" + domain));
         assertEquals("xn--strae-oqa.example", Prepared.domain("XN--strae-oqa.example"));
     }

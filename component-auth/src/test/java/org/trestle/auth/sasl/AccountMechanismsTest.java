@@ -89,7 +89,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
     }
 
     @Test
-    void aCertificateInTheMiddleIsNoticed() throws Exception {
+    void aManInTheMiddleCertificateIsDetected() throws Exception {
         byte[] another = {1, 1, 1, 1};
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-256-PLUS", "alice", "Pa,ss=wörd 1", TLS, another)));
     }
@@ -137,7 +137,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
 
     @ParameterizedTest
     @ValueSource(strings = {"SCRAM-SHA-256", "PLAIN"})
-    void anExchangeIsOverOnce(String name) throws Exception {
+    void anExchangeCompletesOnlyOnce(String name) throws Exception {
         SaslExchange exchange = start(name, TLS);
         assertEquals("malformed-request", condition(step(exchange, "nonsense")));
         assertEquals("malformed-request", condition(step(exchange, "n,,n=alice,r=abcdef")));
@@ -165,7 +165,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
                 "\u2764\ufe0f",
                 "\u0645\u06cc\u200c\u062e\u0648\u0627\u0647\u0645"
             })
-    void aPasswordIsRightInBothOfItsForms(String password) throws Exception {
+    void bothNormalizationsOfAPasswordAreAccepted(String password) throws Exception {
         accounts.add("odd@trestle.test", password, false).toCompletableFuture().get(60, TimeUnit.SECONDS);
         String folded = new String(StringPreparation.SASL_PREPARATION.normalize(password.toCharArray()));
         assertNotEquals(folded, password);
@@ -181,7 +181,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
     }
 
     @Test
-    void aPlainLoginMakesTheKeysOfTheOtherFormThatAPasswordLacks() throws Exception {
+    void aPlainLoginCreatesMissingAlternateKeys() throws Exception {
         ScramKeys both = derivation.derive("5 m\u00b2");
         ScramKeys older = new ScramKeys(both.sha1(), both.sha256(), both.sha512());
         CompletableFuture<String> asked = new CompletableFuture<>();

@@ -37,7 +37,7 @@ final class ExternalExchangeTest {
     void oneAccountNeedsNoAuthzid() throws Exception {
         assertEquals("alice", success(exchange("alice").respond(utf8(""))));
         assertEquals("alice", success(exchange("alice").respond(utf8("Alice@trestle.test"))));
-        assertEquals("bob", success(exchange("bob", "nobody").respond(utf8(""))), "only one of them is an account");
+        assertEquals("bob", success(exchange("bob", "nobody").respond(utf8(""))), "only one of the JIDs is an account");
     }
 
     @Test
@@ -54,7 +54,7 @@ final class ExternalExchangeTest {
     }
 
     @Test
-    void aCertificateMakesNoAccount() throws Exception {
+    void aCertificateDoesNotCreateAnAccount() throws Exception {
         assertEquals("not-authorized", failure(exchange("nobody").respond(utf8(""))));
         assertEquals("not-authorized", failure(exchange("nobody").respond(utf8("nobody@trestle.test"))));
         assertEquals("not-authorized", failure(exchange("damaged").respond(utf8(""))));
@@ -62,7 +62,7 @@ final class ExternalExchangeTest {
     }
 
     @Test
-    void withoutAnInitialResponseItIsAskedFor() throws Exception {
+    void aMissingInitialResponseIsRequested() throws Exception {
         SaslExchange exchange = exchange("alice");
         SaslStep asked = exchange.begin().toCompletableFuture().get(30, TimeUnit.SECONDS);
         assertEquals(0, assertInstanceOf(SaslStep.Challenge.class, asked).data().length);

@@ -50,7 +50,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 "~al@ice~password | malformed-request",
                 "~~~ | malformed-request",
             })
-    void plainFailsInTheWordsOfRfc6120(String message, String condition) throws Exception {
+    void plainFailsWithTheConditionsOfRfc6120(String message, String condition) throws Exception {
         assertEquals(condition, condition(plain(message.replace('~', '\0'))));
     }
 

@@ -62,7 +62,7 @@ final class KeyDerivationTest {
     }
 
     @Test
-    void keysThatAreCutOrChangedAreRefusedOrReadNeverWorse() {
+    void corruptKeysAreRefusedOrReadWithoutOtherFailures() {
         ScramKeys keys = keys();
         byte[] encoded = FORMAT.write(keys::encode);
         for (int length = 0; length < encoded.length; length++) {

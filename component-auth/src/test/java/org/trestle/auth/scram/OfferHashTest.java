@@ -16,7 +16,7 @@ final class OfferHashTest {
     }
 
     @Test
-    void changesWhenSomethingIsTakenAway() {
+    void changesWhenAnOfferIsRemoved() {
         String whole = OfferHash.of(ScramHash.SHA_256, MECHANISMS, BINDINGS);
         assertNotEquals(whole, OfferHash.of(ScramHash.SHA_256, List.of("SCRAM-SHA-1"), BINDINGS));
         assertNotEquals(whole, OfferHash.of(ScramHash.SHA_256, MECHANISMS, List.of("tls-server-end-point")));

@@ -126,7 +126,7 @@ final class ScramServerTest {
     }
 
     @Test
-    void extensionsAfterTheNonceArePassedOver() {
+    void extensionsAfterTheNonceAreIgnored() {
         assertTrue(
                 first(server(ScramHash.SHA_1, "x"), "n,,n=user,r=abc,z=future").startsWith("r=abcx,"));
     }
@@ -159,7 +159,7 @@ final class ScramServerTest {
     }
 
     @Test
-    void actingAsSomebodyElseIsRefused() {
+    void aForeignAuthzidIsRefused() {
         assertEquals(
                 LoginRefusal.OTHER_IDENTITY,
                 refused(server(ScramHash.SHA_1, "x").first(utf8("n,a=bob@example.com,n=user,r=abc"))));
@@ -185,7 +185,7 @@ final class ScramServerTest {
     }
 
     @Test
-    void anyOtherChannelBindingThanTheCertificatesIsRefused() {
+    void anyChannelBindingOtherThanTheCertificatesIsRefused() {
         ScramServer server =
                 new ScramServer(terms(ScramHash.SHA_1, "x", true, new byte[] {1, 2, 3}), credentials, decoys);
         assertEquals(LoginRefusal.BINDING, refused(server.first(utf8("p=tls-exporter,,n=user,r=abc"))));

@@ -68,7 +68,7 @@ final class BarChartTest {
     }
 
     @Test
-    void barsAreToScaleAndHaveNameNumberUnitAndAim() {
+    void barsAreToScaleAndShowNameValueUnitAndTarget() {
         Results results = new Results();
         results.addServer("Trestle", "0.1");
         results.addServer("coturn 4.6.1", "(Debian)");

@@ -122,7 +122,7 @@ final class BenchmarkRunnerTest {
     }
 
     @Test
-    void theTableSaysWhatIsMetAndWhatIsMissed() throws Exception {
+    void theTableShowsWhichTargetsAreMet() throws Exception {
         Workload<BenchmarkServer> chat = of(
                 List.of(9.0, 4.0, 20.0).iterator(),
                 PerformanceTarget.atMost("a", 8.5),
@@ -139,7 +139,7 @@ final class BenchmarkRunnerTest {
     }
 
     @Test
-    void theCostOfThisProcessGrows() throws Exception {
+    void theCpuTimeOfThisProcessIncreases() throws Exception {
         ResourceUsage cost = ResourceUsage.of(List.of(ProcessHandle.current().pid()));
         assertTrue(cost.memoryBytes() > 1_000_000 && cost.cpuMicros() >= 0, cost.toString());
     }

@@ -27,7 +27,7 @@ final class BridgeTest {
         StringBuilder text = new StringBuilder();
         while (text.indexOf(end) < 0) {
             int next = in.read();
-            assertTrue(next >= 0, "the bridge has gone after: " + text);
+            assertTrue(next >= 0, "the bridge disconnected after: " + text);
             text.append((char) next);
         }
         return text.toString();

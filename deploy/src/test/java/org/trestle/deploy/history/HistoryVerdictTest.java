@@ -108,7 +108,7 @@ final class HistoryVerdictTest {
     }
 
     @Test
-    void aNodeThatWasCutOffIsNoExcuse() {
+    void isolationOfANodeDoesNotExcuseADuplicate() {
         breaks(NoDuplicatesRule.class, List.of(2L, 4L), """
                 1.000000 alice node1 sends bob s1
                 1.000001 bob node1 gets alice s1

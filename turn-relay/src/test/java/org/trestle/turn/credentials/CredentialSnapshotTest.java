@@ -38,7 +38,7 @@ final class CredentialSnapshotTest {
     }
 
     @Test
-    void thePasswordIsTheOneOfOtherServersWithARestInterface() {
+    void thePasswordFollowsTheTurnRestApiScheme() {
         // printf 1433895918:alice | openssl dgst -sha1 -hmac north -binary | base64
         assertEquals("RqMvcGPYTJMGThVLSi4amT4zFtI=", TimeLimitedUsername.password("north", "1433895918:alice"));
     }

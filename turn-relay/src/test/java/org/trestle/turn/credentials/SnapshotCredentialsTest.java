@@ -55,7 +55,7 @@ final class SnapshotCredentialsTest {
     }
 
     @Test
-    void aTimeLimitedNameHasAKeyForEachEpochAndAnAccountWithoutTheExpiry() {
+    void aTimeLimitedNameHasAKeyPerEpochAndMapsToOneAccount() {
         book = new CredentialSnapshot(Map.of(), List.of(ONE.retired(NOW), TWO), Map.of());
         IssuedCredentials issued = Objects.requireNonNull(book.issue("alice@example.com", Duration.ofHours(1), NOW));
         RelayCredentials.KnownUser known = assertInstanceOf(RelayCredentials.KnownUser.class, ask(issued.username()));

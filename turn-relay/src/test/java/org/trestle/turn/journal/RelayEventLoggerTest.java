@@ -56,7 +56,7 @@ final class RelayEventLoggerTest {
             journal.line("198.51.100." + i, null, RelayRefusal.UNKNOWN_USER, "");
         }
         millis += 1000;
-        assertNotNull(journal.line("192.0.2.1", "late", RelayRefusal.UNKNOWN_USER, ""), "all were forgotten");
+        assertNotNull(journal.line("192.0.2.1", "late", RelayRefusal.UNKNOWN_USER, ""), "all entries were evicted");
         assertEquals("\"late\"", journal.refusals().get(0).username());
     }
 

@@ -111,7 +111,7 @@ final class AddressChangeTest {
     }
 
     @Test
-    void aPortThatIsTakenChangesNothing() throws Exception {
+    void aPortInUseChangesNothing() throws Exception {
         List<Listener> before = relay.server.listeners();
         try (ClientConnection udp = ClientConnection.udp(relay.udp);
                 ServerSocket taken = new ServerSocket()) {

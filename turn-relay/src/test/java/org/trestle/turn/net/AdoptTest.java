@@ -148,12 +148,12 @@ final class AdoptTest {
     }
 
     @Test
-    void aClientOverTlsIsKnownByItsFirstBytes() throws Exception {
+    void aTlsClientIsRecognizedByItsFirstBytes() throws Exception {
         relays(ClientConnection.tls((InetSocketAddress) secured.localAddress(), keys.client("TLS")));
     }
 
     @Test
-    void aClientOverTlsIsKnownByItsAlpn() throws Exception {
+    void aTlsClientIsRecognizedByAlpn() throws Exception {
         InetSocketAddress address = (InetSocketAddress) secured.localAddress();
         SSLSocket socket =
                 (SSLSocket) keys.client("TLS").getSocketFactory().createSocket(address.getAddress(), address.getPort());
@@ -166,7 +166,7 @@ final class AdoptTest {
     }
 
     @Test
-    void aClientOverTcpIsKnownByItsFirstBytes() throws Exception {
+    void aTcpClientIsRecognizedByItsFirstBytes() throws Exception {
         relays(ClientConnection.tcp((InetSocketAddress) plain.localAddress()));
     }
 

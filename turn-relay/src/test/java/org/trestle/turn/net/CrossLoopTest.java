@@ -47,7 +47,7 @@ final class CrossLoopTest {
             }
             Caller one = ofLoop[0];
             Caller other = ofLoop[1];
-            assertTrue(one != null && other != null, "all of " + MAX_CLIENTS + " clients came to one loop");
+            assertTrue(one != null && other != null, "all of " + MAX_CLIENTS + " clients were assigned to one loop");
             one.client().bind(CHANNEL, other.relayed());
             other.client().bind(CHANNEL, one.relayed());
             for (byte i = 0; i < 20; i++) {

@@ -166,7 +166,7 @@ final class HostileClientsTest {
     }
 
     @Test
-    void aClientThatDoesNotReadLosesPacketsAndTheRelayNoMemory() throws Exception {
+    void aClientThatDoesNotReadLosesPacketsAndUsesBoundedMemory() throws Exception {
         long before = relay.count(Count.DROPPED_SLOW_CLIENT);
         try (ClientConnection.Stream link = (ClientConnection.Stream) ClientConnection.tcp(relay.tcp);
                 DatagramSocket peer = new DatagramSocket(0, TestRelay.LOOPBACK)) {
@@ -207,7 +207,7 @@ final class HostileClientsTest {
             for (int i = 0; i < 20; i++) {
                 socket.send(new DatagramPacket(forged, forged.length, relay.udp));
                 socket.receive(answer);
-                assertTrue(answer.getLength() <= forged.length, "a cookie that is wrong gets another one");
+                assertTrue(answer.getLength() <= forged.length, "a wrong cookie is answered with a new one");
                 assertEquals(3, answer.getData()[13], "HelloVerifyRequest");
             }
         }
@@ -318,7 +318,7 @@ final class HostileClientsTest {
     private static void until(BooleanSupplier condition) {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(ClientConnection.SECONDS);
         while (!condition.getAsBoolean()) {
-            assertTrue(System.nanoTime() < end, "it did not happen");
+            assertTrue(System.nanoTime() < end, "timed out waiting for the condition");
             Thread.onSpinWait();
         }
     }

@@ -41,7 +41,7 @@ final class LegMapTest {
     }
 
     @Test
-    void looksAtAllOfTheAddress() {
+    void comparesTheWholeAddress() {
         LegMap<String> map = new LegMap<>(7);
         map.put(1, 2, 3, "here");
         assertEquals("here", map.get(1, 2, 3));

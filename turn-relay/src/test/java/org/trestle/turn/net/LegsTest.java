@@ -196,7 +196,7 @@ final class LegsTest {
     }
 
     @Test
-    void aPortThatIsTakenIsNamed() throws Exception {
+    void aPortInUseIsReported() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 5, TestRelay.LOOPBACK)) {
             Exception failure = null;
             try {

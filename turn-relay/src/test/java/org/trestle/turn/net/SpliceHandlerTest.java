@@ -43,7 +43,7 @@ final class SpliceHandlerTest {
     }
 
     @Test
-    void anErrorOnTheClientsSideIsNotLeftToNetty() {
+    void anErrorOnTheClientSideIsHandled() {
         EmbeddedChannel client = new EmbeddedChannel(new SpliceHandler(new EmbeddedChannel()));
         client.pipeline().fireExceptionCaught(RESET);
         client.checkException();

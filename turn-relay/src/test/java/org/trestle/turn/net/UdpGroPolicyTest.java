@@ -10,12 +10,12 @@ final class UdpGroPolicyTest {
     private final UdpGroPolicy coalescing = new UdpGroPolicy();
 
     @Test
-    void isEnabledForRunsAndDisabledWhenTheKernelDoesNotCoalesce() {
+    void isEnabledForBurstsAndDisabledWhenTheKernelDoesNotCoalesce() {
         assertFalse(batches(64, 64, 64), "single packets");
-        assertTrue(batches(64, 64, 4), "runs of 16");
+        assertTrue(batches(64, 64, 4), "bursts of 16");
         assertTrue(coalescing.on());
-        assertFalse(reads(32, 16), "the kernel puts them together");
-        assertTrue(reads(32, 1), "it does not");
+        assertFalse(reads(32, 16), "the kernel coalesces datagrams");
+        assertTrue(reads(32, 1), "the kernel does not coalesce datagrams");
         assertFalse(coalescing.on());
     }
 

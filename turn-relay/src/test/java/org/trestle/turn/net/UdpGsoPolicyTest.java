@@ -17,7 +17,7 @@ final class UdpGsoPolicyTest {
             limit.refused(error, 1400);
             assertEquals(1399, limit.maxSegmentBytes());
             assertEquals(1399, after(UdpGsoPolicy.BACKOFF_SENDS - 2));
-            assertTrue(after(1) > 9000, "a route may take more again");
+            assertTrue(after(1) > 9000, "the route's MTU may have grown");
         }
     }
 

@@ -80,7 +80,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void sendsToTheAddressThatIsMeant() throws Exception {
+    void sendsToTheRequestedAddress() throws Exception {
         UdpSocket socket = echo();
         // 127.0.0.1 would not detect a wrong address, because the kernel treats 0.0.0.0 as 127.0.0.1.
         try (DatagramSocket other = new DatagramSocket(0, InetAddress.getByName("127.0.0.2"))) {
@@ -97,7 +97,7 @@ final class UdpSocketTest {
     }
 
     @Test
-    void sendsRunsInOrderAndWhole() throws Exception {
+    void sendsBurstsCompleteAndInOrder() throws Exception {
         UdpSocket socket = echo();
         TransportAddress to = TransportAddress.of(local());
         int[] sizes = {160, 160, 160, 100, 160, 1200, 1200, 1200, 1200, 1, 0, 0, 5, 5, 2000};
@@ -145,11 +145,11 @@ final class UdpSocketTest {
                 assertEquals((byte) (round + i), datagram[datagram.length - 1]);
             }
         }
-        assumeTrue(on(receiver::coalesces), "this kernel does not put runs together");
+        assumeTrue(on(receiver::coalesces), "this kernel does not coalesce datagrams");
     }
 
     @Test
-    void queuedRunsAreSplitWhileCoalescingIsDisabled() throws Exception {
+    void queuedBurstsAreSplitWhileCoalescingIsDisabled() throws Exception {
         BlockingQueue<Integer> sizes = new LinkedBlockingQueue<>();
         UdpSocket receiver = on(
                 () -> UdpSocket.open(loop, any(), OPTIONS, (view, high, low, port) -> sizes.add(view.readableBytes())));
@@ -159,7 +159,7 @@ final class UdpSocketTest {
             run(sender, to, 16);
             await(sizes, 16);
         }
-        assumeTrue(on(receiver::coalesces), "this kernel does not put runs together");
+        assumeTrue(on(receiver::coalesces), "this kernel does not coalesce datagrams");
         on(() -> {
             // Each datagram is longer than the previous one, so none of them is coalesced.
             for (int size = 300; size < 370; size++) {
@@ -174,7 +174,7 @@ final class UdpSocketTest {
         Integer size = null;
         for (int tries = 0; size == null || size != last; ) {
             if (size != null) {
-                assertTrue(size == 100 || (size >= 300 && size < 370), "datagrams glued together: " + size);
+                assertTrue(size == 100 || (size >= 300 && size < 370), "datagrams were merged: " + size);
             } else {
                 // Datagrams may be lost at the moment when coalescing is disabled, so resend the last one until it
                 // arrives.

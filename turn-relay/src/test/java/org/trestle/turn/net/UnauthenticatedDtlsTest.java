@@ -34,7 +34,7 @@ final class UnauthenticatedDtlsTest {
         for (int port = 1; port <= 8_192; port++) {
             SSLContext context = tls.dtls(client(0x0b00_0001, port));
             contexts.add(context);
-            assertSame(context, tls.dtls(client(0x0b00_0001, port)), "the same when the cookie comes back");
+            assertSame(context, tls.dtls(client(0x0b00_0001, port)), "the same context verifies the cookie");
         }
         assertTrue(contexts.size() > 900 && contexts.size() <= TurnTls.DTLS_CONTEXTS, contexts.size() + " contexts");
         for (SSLContext context : contexts) {
@@ -49,7 +49,7 @@ final class UnauthenticatedDtlsTest {
         for (int i = 0; i < 10_000; i++) {
             looked += limit.allows(client(0x0b00_0000 + (i << 8), 1), 5 * SECOND) ? 1 : 0;
         }
-        assertEquals(101, looked, "of all networks, at once");
+        assertEquals(101, looked, "the burst limit for all networks");
         looked = 0;
         for (int i = 0; i < 10_000; i++) {
             looked += limit.allows(client(0x0b00_0000 + (i << 8), 1), 5 * SECOND + i * (SECOND / 10_000)) ? 1 : 0;

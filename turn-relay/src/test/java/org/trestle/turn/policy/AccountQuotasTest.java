@@ -17,7 +17,7 @@ final class AccountQuotasTest {
     private final AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(3, 2, 1000, 0));
 
     @Test
-    void oneMoreThanAllowedIsRefusedAndTakesNothing() {
+    void exceedingTheAccountQuotaIsRefusedAndReservesNothing() {
         assertNull(quotas.acquire("alice", CLIENT));
         assertNull(quotas.acquire("alice", CLIENT));
         assertEquals(RelayRefusal.USER_QUOTA, quotas.acquire("alice", CLIENT));
@@ -31,7 +31,7 @@ final class AccountQuotasTest {
 
     /** The address quota limits a client that has many accounts or a shared key. */
     @Test
-    void oneMoreThanAllowedOfAnAddressIsRefusedAndTakesNothing() {
+    void exceedingTheAddressQuotaIsRefusedAndReservesNothing() {
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(10, 2, 2, 0, 0));
         assertNull(quotas.acquire("alice", CLIENT));
         assertNull(quotas.acquire("bob", CLIENT.withPort(2)));

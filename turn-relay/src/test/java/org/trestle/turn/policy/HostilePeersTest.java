@@ -109,7 +109,7 @@ final class HostilePeersTest {
      * CVE-2026-27624 and similar bugs: a denied IPv4 address stays denied in each IPv6 form, with each kind of list.
      */
     @Test
-    void noDisguiseOfAnIpv4AddressGetsByAnyList() {
+    void noEncodingOfAnIpv4AddressBypassesAList() {
         PeerRules wide = rules(List.of("9.9.9.0/24"), List.of("2000::/3", "64:ff9b::/96", "::/96"), false);
         for (String hidden : List.of("9.9.9.9", "127.0.0.1", "10.1.2.3", "169.254.169.254")) {
             for (String form : disguises(hidden)) {
@@ -117,7 +117,7 @@ final class HostilePeersTest {
                 assertNotNull(refusal(wide, form, PeerPolicy.ANY_PORT), form + " for " + hidden);
             }
         }
-        assertNull(refusal(wide, "64:ff9b::808:808", 80), "NAT64 was opened, and 8.8.8.8 is denied nowhere");
+        assertNull(refusal(wide, "64:ff9b::808:808", 80), "NAT64 is allowed, and no list denies 8.8.8.8");
         assertNull(refusal(wide, "2002:808:808::1", 80));
     }
 
@@ -150,7 +150,7 @@ final class HostilePeersTest {
     }
 
     @Test
-    void theLoopbackSwitchOpensThisMachineButNotWhereItListens() {
+    void theLoopbackOptionAllowsThisHostExceptItsListeners() {
         PeerRules open = rules(List.of(), List.of(), true);
         assertNull(refusal(open, "127.0.0.1", 40000));
         assertNull(refusal(open, "::1", 40000));
@@ -163,7 +163,7 @@ final class HostilePeersTest {
     }
 
     @Test
-    void theOperatorsListsAreObeyedDenyFirst() {
+    void theDenyListTakesPrecedenceOverTheAllowList() {
         PeerRules rules = rules(List.of("10.0.0.7/32"), List.of("10.0.0.0/24"), false);
         assertNull(refusal(rules, "10.0.0.6", 9));
         assertNotNull(refusal(rules, "10.0.0.7", 9));
@@ -171,12 +171,12 @@ final class HostilePeersTest {
     }
 
     @Test
-    void someAddressesAreOpenedByNoSetting() {
+    void someAddressesCannotBeAllowedByAnySetting() {
         PeerRules rules = rules(List.of(), List.of("0.0.0.0/0", "::/0"), true);
         for (String address : List.of("0.0.0.0", "0.1.1.1", "224.0.0.1", "255.255.255.255", "::", "ff02::1")) {
             assertNotNull(refusal(rules, address, 9), address);
         }
-        assertNotNull(refusal(rules, "198.41.0.1", 5222), "our own XMPP port");
+        assertNotNull(refusal(rules, "198.41.0.1", 5222), "this node's XMPP port");
     }
 
     /** A network of one address family never matches the other family, however short its prefix is. */

@@ -286,7 +286,7 @@ final class PeerRulesTest {
     }
 
     @Test
-    void loopbackIsASwitchAndNeverOpensOurOwnServices() {
+    void theLoopbackOptionNeverExposesTheNodesServices() {
         PeerRules rules = rules(List.of(), List.of(), true);
         assertNull(refusal(rules, "127.0.0.1", 40000));
         assertNull(refusal(rules, "::1", 40000));

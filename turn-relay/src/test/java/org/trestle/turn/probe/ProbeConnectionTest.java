@@ -48,7 +48,7 @@ final class ProbeConnectionTest {
                 accepted.getOutputStream().write(answer);
                 ByteBuf came = leg.receive(TIMEOUT_MILLIS);
                 assertNotNull(came);
-                assertTrue(came.hasArray(), "heap memory, which the collector takes");
+                assertTrue(came.hasArray(), "heap memory, which is garbage collected");
                 assertArrayEquals(answer, ByteBufUtil.getBytes(came));
             }
         }

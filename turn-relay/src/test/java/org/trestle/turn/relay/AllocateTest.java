@@ -35,7 +35,7 @@ final class AllocateTest {
     }
 
     @Test
-    void aRetransmittedAllocateIsAnsweredAlike() {
+    void aRetransmittedAllocateGetsTheSameResponse() {
         SimTurnClient client = sim.client().challenged();
         byte[] request = client.signed(
                 StunMethod.ALLOCATE,
@@ -133,13 +133,13 @@ final class AllocateTest {
     }
 
     @Test
-    void ipv6IsGivenWhenAskedFor() {
+    void ipv6IsAllocatedOnRequest() {
         StunResponse reply = sim.client().allocate(w -> w.number(AttributeType.REQUESTED_ADDRESS_FAMILY, IPV6));
         assertEquals(SimRelay.PUBLIC6.withPort(reply.relayedPort()), reply.address(AttributeType.XOR_RELAYED_ADDRESS));
     }
 
     @Test
-    void aFamilyThatIsNotThereIs440() {
+    void anUnavailableFamilyIs440() {
         sim.sockets.ipv6 = false;
         assertEquals(
                 440,
@@ -176,7 +176,7 @@ final class AllocateTest {
                 400,
                 client.ask(StunMethod.REFRESH, w -> w.value(AttributeType.REQUESTED_ADDRESS_FAMILY, new byte[1]))
                         .error(),
-                "no family at all");
+                "a malformed address family");
         client.refresh(0);
         sim.assertEmpty();
     }
@@ -283,7 +283,7 @@ final class AllocateTest {
     }
 
     @Test
-    void aReservationThatNobodyUsesEnds() {
+    void anUnusedReservationExpires() {
         SimTurnClient client = sim.client();
         StunResponse reply = client.allocate(w -> w.value(AttributeType.EVEN_PORT, new byte[] {(byte) 0x80}));
         byte[] token = reply.message().value(AttributeType.RESERVATION_TOKEN);
@@ -357,7 +357,7 @@ final class AllocateTest {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 1, 0, 0));
         sim.ports = new PortPool(24000, 24000, new SeededRandom(1));
         assertTrue(sim.client().allocate().isSuccess());
-        assertEquals(486, sim.client().allocate().error(), "what a user may have is no matter of room");
+        assertEquals(486, sim.client().allocate().error(), "the user's quota is checked before the relay's capacity");
         SimTurnClient other = sim.client().as("bob", "builder");
         assertSentTo198_41_0_2(other.allocate());
         assertEquals("FULL bob: no free relay port, sent to 198.41.0.2:3478", sim.lastRefusal());

@@ -50,7 +50,7 @@ final class AttacksTest {
     }
 
     @Test
-    void cve2018And4056To4059_ourOwnPortsAreNotReachableByDefault() {
+    void cve2018And4056To4059_theRelaysOwnPortsAreNotReachableByDefault() {
         SimTurnClient client = guarded().client();
         int port = client.allocate().relayedPort();
         assertEquals(403, client.permit(SimRelay.address("127.0.0.1", 0)).error());
@@ -58,7 +58,7 @@ final class AttacksTest {
             assertEquals(
                     403, client.bind(0x4000, SimRelay.PUBLIC4.withPort(own)).error());
         }
-        assertTrue(client.permit(SimRelay.PUBLIC4).isSuccess(), "other clients of this relay are there");
+        assertTrue(client.permit(SimRelay.PUBLIC4).isSuccess(), "other clients of this relay use this address");
         client.send(SimRelay.PUBLIC4.withPort(5222), "<stream>");
         assertEquals(1, sim.dropped(DropReason.PEER_DENIED));
         client.send(SimRelay.PUBLIC4.withPort(24050), "to another client");
@@ -89,7 +89,7 @@ final class AttacksTest {
 
     /** A service may take over a released relay port while a channel to it remains valid for minutes. */
     @Test
-    void ssrf_aChannelToARelayedPortIsOverWhenThePortIs() {
+    void ssrf_aChannelToARelayedPortEndsWithThatPort() {
         SimTurnClient peer = guarded(sim.ports).client();
         int held = peer.allocate().relayedPort();
         SimTurnClient client = sim.client();
@@ -175,7 +175,7 @@ final class AttacksTest {
         }
         for (StunMethod method : List.of(StunMethod.CREATE_PERMISSION, StunMethod.CHANNEL_BIND)) {
             assertEquals(403, mapped(client, method, "127.0.0.1").error());
-            assertEquals(403, mapped(client, method, "9.9.9.9").error(), "no client of ours needs this form");
+            assertEquals(403, mapped(client, method, "9.9.9.9").error(), "no legitimate client needs the IPv4-mapped form");
         }
     }
 
@@ -250,7 +250,7 @@ final class AttacksTest {
                 List.of("%s%n%x", "'; DROP TABLE users; --", "../../etc/passwd", "\u0000\r\nINFO forged line")) {
             SimTurnClient client = sim.client().as(name, "x");
             assertEquals(401, client.allocate().error());
-            assertEquals("UNKNOWN_USER " + name, sim.lastRefusal(), "told as it is; the log escapes it");
+            assertEquals("UNKNOWN_USER " + name, sim.lastRefusal(), "the name is reported unchanged; the log escapes it");
         }
         SimTurnClient broken = sim.client().challenged();
         ByteBuf out = sim.allocator.heapBuffer();
@@ -280,7 +280,7 @@ final class AttacksTest {
             client.refresh(0);
             sim.tickAfter(31);
         }
-        assertTrue(steps.size() > 5, "ports do not follow each other");
+        assertTrue(steps.size() > 5, "ports are not consecutive");
         assertEquals(40, tokens.size());
         assertNotEquals(
                 new String(sim.client().challenged().nonce, StandardCharsets.US_ASCII),
@@ -288,7 +288,7 @@ final class AttacksTest {
     }
 
     @Test
-    void slackSsrf_theCloudsMetadataServiceIsNoPeerNeitherByUdpNorByTcp() {
+    void slackSsrf_theCloudMetadataServiceIsDeniedOverUdpAndTcp() {
         SimTurnClient tcp = guarded().client(Transport.TLS, "203.0.113.7");
         tcp.ask(StunMethod.ALLOCATE, w -> w.number(AttributeType.REQUESTED_TRANSPORT, SimTurnClient.TCP_PEERS));
         SimTurnClient udp = sim.client();
@@ -419,7 +419,7 @@ final class AttacksTest {
     }
 
     @Test
-    void restCredentials_anAllocationEndsWithACredentialThatHasAnEnd() {
+    void restCredentials_anAllocationEndsWithAnExpiringCredential() {
         long expiry = sim.clock.epochMillis() + 100_000;
         RelayCredentials.KnownUser user = new RelayCredentials.KnownUser(
                 "frank",

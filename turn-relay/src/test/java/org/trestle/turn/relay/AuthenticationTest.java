@@ -222,7 +222,7 @@ final class AuthenticationTest {
     }
 
     @Test
-    void noncesLastThroughChangesOfTheKeyAndNotForever() {
+    void noncesSurviveKeyRotationButExpire() {
         NonceSecret secret = new NonceSecret(new java.security.SecureRandom(), 0);
         TurnNonces nonces = new TurnNonces(600, secret);
         FiveTuple client = sim.client().leg.fiveTuple();

@@ -56,8 +56,8 @@ final class ClassicStunTest {
     @Test
     void otherMessagesWithoutCookieAreDropped() {
         assertNull(answer("203.0.113.7", "00030000" + ID), "an Allocate");
-        assertNull(answer("203.0.113.7", "00010004" + ID), "shorter than it says");
-        assertNull(answer("203.0.113.7", "00010000" + ID + "00"), "longer than it says");
+        assertNull(answer("203.0.113.7", "00010004" + ID), "shorter than its length field");
+        assertNull(answer("203.0.113.7", "00010000" + ID + "00"), "longer than its length field");
         assertNull(answer("203.0.113.7", "00010004" + ID + "00030004"), "half an attribute");
         assertEquals(4, sim.dropped(DropReason.GARBAGE));
         assertEquals(0, sim.relay().counters().get(RelayCounters.Count.BINDINGS));

@@ -33,7 +33,7 @@ final class LongRequestsTest {
     }
 
     @Test
-    void morePeersThanTheAllocationMayHaveAre508AndNobodyIsPermitted() {
+    void exceedingThePeerLimitIs508AndInstallsNoPermission() {
         SimTurnClient client = allocated();
         assertEquals(508, client.ask(StunMethod.CREATE_PERMISSION, peers(60)).error());
         client.send(peer(0), "not even the first one");
@@ -93,7 +93,7 @@ final class LongRequestsTest {
         assertNull(sim.client().bare(StunMethod.ALLOCATE, w -> {}));
         assertEquals(1, sim.dropped(DropReason.TOO_SMALL_TO_ANSWER));
         StunResponse overTcp = sim.client(Transport.TCP, "203.0.113.7").bare(StunMethod.ALLOCATE, w -> {});
-        assertNotNull(overTcp, "an address that TCP has proved is answered");
+        assertNotNull(overTcp, "a request over TCP is answered, because its source address is verified");
         assertEquals(401, overTcp.error());
     }
 

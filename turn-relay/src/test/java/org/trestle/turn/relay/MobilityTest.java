@@ -57,13 +57,13 @@ final class MobilityTest {
         assertFalse(home.leg.isKept);
         assertTrue(train.leg.isKept);
         assertEquals(1, sim.quotas.total());
-        assertArrayEquals(ticket(resumed), ticket(resume(train, ticket(reply))), "a repetition is answered alike");
+        assertArrayEquals(ticket(resumed), ticket(resume(train, ticket(reply))), "a retransmission gets the same response");
         train.refresh(0);
         sim.assertEmpty();
     }
 
     @Test
-    void anAllocationIsCountedWithTheTransportThatItsClientHas() {
+    void anAllocationIsCountedUnderItsClientsCurrentTransport() {
         RelayCounters counters = sim.relay().counters();
         StunResponse reply = mobile(sim.client(Transport.TLS, "203.0.113.9"));
         assertEquals(1, counters.get(Transport.TLS));
@@ -84,7 +84,7 @@ final class MobilityTest {
         assertEquals(
                 437,
                 resume(sim.client(), "A".repeat(32).getBytes(US_ASCII)).error(),
-                "a ticket of nothing that there is");
+                "a ticket without an allocation");
         assertEquals(
                 400,
                 resume(sim.client(), "A".repeat(31).concat("=").getBytes(US_ASCII))

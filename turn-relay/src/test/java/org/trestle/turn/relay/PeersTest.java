@@ -78,7 +78,7 @@ final class PeersTest {
     }
 
     @Test
-    void aRefusedCreatePermissionPermitsNobody() {
+    void aRefusedCreatePermissionInstallsNoPermission() {
         StunResponse reply = client.permit(PEER, SimRelay.address("2620:fe::9", 0));
         assertEquals(443, reply.error());
         client.send(PEER, "x");
@@ -116,7 +116,7 @@ final class PeersTest {
         assertEquals("ping", new String(sent.payload(), StandardCharsets.UTF_8));
         assertEquals(PEER.socketAddress(), sent.peer());
         client.channelData(0x4001, "again");
-        assertSame(sent.peer(), sim.socket(port).sent.poll().peer(), "the address object is made once");
+        assertSame(sent.peer(), sim.socket(port).sent.poll().peer(), "the address object is created once");
         sim.fromPeer(port, PEER, "pong!".getBytes(StandardCharsets.UTF_8));
         assertArrayEquals(new byte[] {0x40, 1, 0, 5, 'p', 'o', 'n', 'g', '!'}, client.received());
         assertEquals(1, sim.relay().counters().get(RelayCounters.Count.PACKETS_TO_CLIENT));
@@ -158,7 +158,7 @@ final class PeersTest {
     @Test
     void aChannelHasOnePeerAndAPeerOneChannel() {
         assertTrue(client.bind(0x4001, PEER).isSuccess());
-        assertTrue(client.bind(0x4001, PEER).isSuccess(), "renewing is no conflict");
+        assertTrue(client.bind(0x4001, PEER).isSuccess(), "a refresh is not a conflict");
         assertEquals(400, client.bind(0x4001, OTHER).error());
         assertEquals(400, client.bind(0x4001, PEER.withPort(1)).error());
         assertEquals(400, client.bind(0x4002, PEER).error());
@@ -233,10 +233,10 @@ final class PeersTest {
     void icmpErrorIsForwardedOnlyWithAPermission() {
         FakeSockets.Socket socket = sim.socket(port);
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 3, 4, 1280);
-        assertNull(client.leg.received.poll(), "no permission, no news");
+        assertNull(client.leg.received.poll(), "the error is not forwarded without a permission");
         client.permit(PEER);
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 8, 0, 0);
-        assertNull(client.leg.received.poll(), "an echo request is no error");
+        assertNull(client.leg.received.poll(), "an echo request is not an error");
         sim.relay().icmp(socket, PEER.high(), PEER.low(), PEER.port(), 3, 4, 1280);
         StunResponse reply = new StunResponse(client.received());
         assertEquals(StunMethod.DATA, reply.message().method());
@@ -285,7 +285,7 @@ final class PeersTest {
     }
 
     @Test
-    void anEmptyDatagramIsADatagram() {
+    void anEmptyDatagramIsRelayed() {
         client.permit(PEER);
         client.send(PEER, "");
         assertEquals(0, sim.socket(port).sent.poll().payload().length);
@@ -307,7 +307,7 @@ final class PeersTest {
     }
 
     @Test
-    void fromANetworkWithoutTheClientsFamilyNothingIsMixedUp() {
+    void addressFamiliesAreNotConfused() {
         client.permit(PEER);
         ByteBuf out = sim.allocator.heapBuffer();
         new StunWriter().begin(out, StunMethod.SEND.type(StunClass.INDICATION), 1, 2);

@@ -108,7 +108,7 @@ final class RefusalCausesTest {
             assertEquals(401, client.as("bench", "guess").refresh(600).error());
             other.as(good.username(), good.password());
             assertEquals(401, other.refresh(600).error());
-            assertEquals(1, sim.quotas.total(), "the allocation of somebody else is not touched");
+            assertEquals(1, sim.quotas.total(), "the allocation of another user is unaffected");
             book = book(Map.of(), seven);
             assertTrue(other.as("bench", "secret").refresh(0).isSuccess());
         }
@@ -131,7 +131,7 @@ final class RefusalCausesTest {
         }
         refused(good, "EXPIRED expired 5 h ago");
         SimTurnClient train = sim.client().challenged().as(good.username(), good.password());
-        assertEquals(437, train.refresh(600).error(), "nothing of its own to refresh");
+        assertEquals(437, train.refresh(600).error(), "the client has no allocation to refresh");
         assertTrue(train.ask(StunMethod.REFRESH, w -> w.value(AttributeType.MOBILITY_TICKET, ticket))
                 .isSuccess());
         assertEquals(441, train.as("bench", "secret").refresh(600).error());

@@ -42,14 +42,14 @@ final class RelayQuotasTest {
         assertEquals(1, sim.relay().counters().get(RelayRefusal.ADDRESS_QUOTA));
         assertTrue(sim.client(Transport.UDP, "203.0.113.8").allocate().isSuccess());
         first.refresh(0);
-        assertTrue(sim.client().allocate().isSuccess(), "what ended is given back");
+        assertTrue(sim.client().allocate().isSuccess(), "the quota of an ended allocation is released");
         sim.relay().close("the test is over");
         sim.assertEmpty();
         assertEquals(0, sim.quotas.addresses());
     }
 
     @Test
-    void oneAllocationTooManyOfAllIs508() {
+    void exceedingTheTotalAllocationLimitIs508() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(2, 1_000_000, 0, 0));
         sim.client().allocate();
         sim.client().as("bob", "builder").allocate();
@@ -139,7 +139,7 @@ final class RelayQuotasTest {
         for (int i = 0; i < 30; i++) {
             client.channelData(0x4000, hundred);
         }
-        assertEquals(10, sim.socket(own).sent.size(), "one second's worth at once");
+        assertEquals(10, sim.socket(own).sent.size(), "the burst is one second of bandwidth");
         assertEquals(20, sim.dropped(DropReason.ALLOCATION_BANDWIDTH));
         sim.clock.pass(0.5);
         for (int i = 0; i < 30; i++) {
@@ -163,7 +163,7 @@ final class RelayQuotasTest {
     }
 
     @Test
-    void theBandwidthOfAllIsSharedByAll() {
+    void theTotalBandwidthIsSharedByAllUsers() {
         sim.quotas = new AccountQuotas(new AccountQuotas.Limits(1_000_000, 1_000_000, 0, 1500));
         assertEquals(15, delivered("bob", "builder", "alice", "wonderland"));
         assertEquals(5, sim.dropped(DropReason.TOTAL_BANDWIDTH));

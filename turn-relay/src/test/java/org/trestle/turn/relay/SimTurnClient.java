@@ -157,7 +157,7 @@ final class SimTurnClient {
     /** Returns the next unsolicited message. */
     byte[] received() {
         byte[] next = leg.received.poll();
-        Assertions.assertNotNull(next, "nothing came");
+        Assertions.assertNotNull(next, "nothing was received");
         return next;
     }
 

@@ -55,7 +55,7 @@ final class TcpPeerHandlerTest {
         long id = reply.number(AttributeType.CONNECTION_ID);
         assertTrue(bind(data, id).isSuccess());
         assertSame(connection, data.leg.spliced);
-        assertEquals(400, bind(sim.client(Transport.TCP, "203.0.113.7"), id).error(), "an id binds once");
+        assertEquals(400, bind(sim.client(Transport.TCP, "203.0.113.7"), id).error(), "a connection ID can be bound only once");
         sim.tickAfter(60);
         assertFalse(connection.closed);
         client.refresh(0);
@@ -68,7 +68,7 @@ final class TcpPeerHandlerTest {
         allocate();
         connect(PEER).outcome().connected(null);
         assertEquals(447, new StunResponse(client.received()).error());
-        assertTrue(connect(PEER).peer().equals(PEER), "it may be tried again");
+        assertTrue(connect(PEER).peer().equals(PEER), "the connection may be retried");
     }
 
     @Test
@@ -208,7 +208,7 @@ final class TcpPeerHandlerTest {
     }
 
     @Test
-    void aPeerThatHangsUpMayBeConnectedToAgain() {
+    void aPeerThatDisconnectsCanBeConnectedAgain() {
         allocate();
         FakeSockets.Connection connection = new FakeSockets.Connection(PEER);
         connect(PEER).outcome().connected(connection);

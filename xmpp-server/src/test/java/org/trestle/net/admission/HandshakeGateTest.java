@@ -81,7 +81,7 @@ final class HandshakeGateTest {
     }
 
     @Test
-    void onlyAFewHandshakesStartPerTurnOfTheLoop() {
+    void onlyAFewHandshakesStartPerLoopIteration() {
         HandshakeGate gate = gate(100, 2, 10, 100);
         begin(gate, 1);
         begin(gate, 2);

@@ -65,7 +65,7 @@ final class HttpServerTest {
                 return HttpRoute.now(HttpAnswer.empty(HttpResponseStatus.NOT_MODIFIED));
             }
             if (request.path().equals("/mistake")) {
-                throw new IllegalStateException("a mistake");
+                throw new IllegalStateException("an internal error");
             }
             String words = request.method() + " " + request.path() + " " + request.query() + " "
                     + request.client().getAddress().getHostAddress() + " " + request.secure() + " "
@@ -114,7 +114,7 @@ final class HttpServerTest {
 
     private int port() {
         if (port == null) {
-            throw new AssertionError("nobody listens");
+            throw new AssertionError("nothing is listening");
         }
         return port.address().getPort();
     }
@@ -154,7 +154,7 @@ final class HttpServerTest {
         String policy = "content-security-policy: default-src 'none'; frame-ancestors 'none'; sandbox\r\n";
         assertTrue(exchange(get("/", LAST)).contains(policy));
         assertTrue(exchange(get("/none", LAST)).contains(policy));
-        assertFalse(exchange(get("/kept", LAST)).contains(policy), "a page that the browser has keeps its own");
+        assertFalse(exchange(get("/kept", LAST)).contains(policy), "a page in the browser's cache keeps its own policy");
     }
 
     @Test

@@ -46,7 +46,7 @@ final class ClientHelloTest {
     }
 
     @Test
-    void waitsForTheRestWhereverItIsCut() throws Exception {
+    void waitsForTheRestWhereverItIsSplit() throws Exception {
         byte[] hello = hello("example.com", "stun.turn");
         for (int length = 0; length < hello.length; length++) {
             assertNull(ClientHello.read(Unpooled.wrappedBuffer(hello, 0, length)));

@@ -69,7 +69,7 @@ final class BackupCipherTest {
             assertThrows(UnusableFileException.class, () -> decrypt(changed), "octet " + at);
         }
         for (int length : new int[] {header, header + 5, header + block, header + 2 * block, file.length - 1}) {
-            assertThrows(UnusableFileException.class, () -> decrypt(Arrays.copyOf(file, length)), "cut to " + length);
+            assertThrows(UnusableFileException.class, () -> decrypt(Arrays.copyOf(file, length)), "truncated to " + length);
         }
         byte[] swapped = file.clone();
         System.arraycopy(file, header, swapped, header + block, block);
@@ -92,7 +92,7 @@ final class BackupCipherTest {
                 BackupCipher.read(new DataInputStream(new ByteArrayInputStream(file)), "Gru\u0308ße an alle")
                         .key()
                         .getEncoded(),
-                "letters may be composed or not");
+                "composed and decomposed characters are equivalent");
         assertTrue(refusal(file, "another one").contains("the passphrase is wrong"));
         assertTrue(refusal(Arrays.copyOf(file, 30), PASSPHRASE).contains("truncated"));
         byte[] damaged = file.clone();

@@ -131,7 +131,7 @@ final class BackupTest {
 
         assertTrue(rollBack(file, true, Set.of("guest@x")) > 0);
         assertEquals("old", get("users", "alice@x"));
-        assertNull(get(MESSAGES, "alice@x/1"), "nobody gets a message twice");
+        assertNull(get(MESSAGES, "alice@x/1"), "delivered messages are not restored");
         assertEquals("came since", get(MESSAGES, "alice@x/2"));
         assertEquals("friends", get(ROSTERS, "alice@x"));
         assertEquals("old", get("users", "bob@x"));
@@ -139,7 +139,7 @@ final class BackupTest {
         assertEquals("friends", get(ROSTERS, "bob@x"));
         assertNull(get("users", "carol@x"));
         assertNull(get(MESSAGES, "carol@x/1"));
-        assertEquals("key", get("users", "guest@x"), "a call goes on");
+        assertEquals("key", get("users", "guest@x"), "guests are kept, so that their calls continue");
         assertEquals("waits", get(MESSAGES, "guest@x/1"));
         assertEquals("now", get(".page-sessions", "admin"));
         assertEquals("key", get("cluster", "ca"));
@@ -160,7 +160,7 @@ final class BackupTest {
         rollBack(file, false, Set.of());
         assertEquals("key", get("users", "alice@x"));
         assertEquals("waits", get(MESSAGES, "alice@x/1"));
-        assertNull(get("cluster", "ca"), "an identity never comes back");
+        assertNull(get("cluster", "ca"), "a node's identity is never restored");
         assertNull(get("domains", "own.example"));
     }
 

@@ -37,21 +37,21 @@ final class ConsoleCommandTest {
     }
 
     @Test
-    void oneOfSeveralWordsMayBeTypedInAnyCase() {
+    void aKeywordChoiceIsCaseInsensitive() {
         Usage usage = Usage.of("<a|aaaa|srv> <name>");
         assertEquals("srv", usage.normalize(0, "SRV"));
         assertEquals("mx", usage.normalize(0, "mx"));
-        assertEquals("SRV", usage.normalize(1, "SRV"), "a name is a name");
+        assertEquals("SRV", usage.normalize(1, "SRV"), "a free-text argument is unchanged");
     }
 
     @Test
-    void aUsageMayOnlyGrow() {
+    void aUsageMustAcceptAllReleasedArguments() {
         Usage today = Usage.of("<name> [<file>] [--force] [--wait TIME]");
         assertTrue(today.acceptsAllOf("<name> [--wait TIME]"));
-        assertFalse(today.acceptsAllOf("[<name>]"), "a name is wanted now");
-        assertFalse(today.acceptsAllOf("<name> [<file>] [<root>]"), "there is no room for the root");
-        assertFalse(today.acceptsAllOf("<name> [--now]"), "the option is gone");
-        assertFalse(today.acceptsAllOf("<name> [--wait]"), "the option wants a value now");
+        assertFalse(today.acceptsAllOf("[<name>]"), "the name has become required");
+        assertFalse(today.acceptsAllOf("<name> [<file>] [<root>]"), "the argument root was removed");
+        assertFalse(today.acceptsAllOf("<name> [--now]"), "the option was removed");
+        assertFalse(today.acceptsAllOf("<name> [--wait]"), "the option now requires a value");
     }
 
     @Test

@@ -36,8 +36,8 @@ final class ReadBarrierTest {
     @Test
     void ageIsTimeSinceLastMajority() {
         assertEquals(", from 14 s ago", age(90, 14));
-        assertEquals(", from 14 s ago", age(14, null), "one of the others is enough");
-        assertEquals(", from 20 s ago", age(90, 14, 20, 60), "of five two others are wanted");
+        assertEquals(", from 14 s ago", age(14, null), "one other node is enough");
+        assertEquals(", from 20 s ago", age(90, 14, 20, 60), "a cluster of five needs two other nodes");
         assertEquals("", age(null, null));
         assertEquals("", age(null, 14, null, null));
     }

@@ -160,7 +160,7 @@ final class DnsLinterTest {
     }
 
     @Test
-    void aResolverThatIsNotThere() {
+    void anUnreachableResolver() {
         FakeZones zones =
                 new FakeZones().server("10.0.0.53", FakeZones.correctZone()).silent("10.0.1.53");
         only(zones, Set.of(), "the resolver 10.0.1.53 does not answer", "check that it is running");

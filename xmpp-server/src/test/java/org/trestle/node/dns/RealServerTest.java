@@ -99,7 +99,7 @@ final class RealServerTest {
             }
         }
         Path log = directory.resolve("nsd.log");
-        throw new AssertionError("nsd does not answer: " + Files.readString(directory.resolve("output"))
+        throw new AssertionError("nsd does not respond: " + Files.readString(directory.resolve("output"))
                 + (Files.exists(log) ? Files.readString(log) : ""));
     }
 
@@ -114,7 +114,7 @@ final class RealServerTest {
     }
 
     @Test
-    void itsAnswersAreUnderstood() {
+    void parsesItsResponses() {
         DnsSurvey survey = DnsSurvey.of(resolver, ExpectedRecords.services(SITE))
                 .toCompletableFuture()
                 .join();

@@ -21,7 +21,7 @@ final class JsonLogEncoderTest {
     }
 
     @Test
-    void hasTheValuesThatTheMessageNames() {
+    void includesTheValuesNamedInTheMessage() {
         assertEquals(
                 "{\"time\":\"2026-12-20T03:12:00.001Z\",\"level\":\"warn\",\"logger\":\"org.trestle.Login\","
                         + "\"message\":\"client=10.0.0.9 user=\\\"eve\\n\\\" was refused after 3 tries\","
@@ -30,7 +30,7 @@ final class JsonLogEncoderTest {
     }
 
     @Test
-    void anExceptionIsInItsLine() {
+    void anExceptionStaysOnOneLine() {
         String line = line("failed", new IllegalStateException("why"));
         assertEquals(1, line.lines().count());
         assertTrue(line.contains("\"exception\":\"java.lang.IllegalStateException: why\\n\\tat org.trestle."), line);

@@ -24,7 +24,7 @@ final class FileChangeDetectorTest {
         watch = new FileChangeDetector(
                 () -> List.of(folder.resolve("key"), folder.resolve("crt"), folder.resolve("none")));
         watch.changed();
-        assertTrue(watch.changed(), "it may have changed before");
+        assertTrue(watch.changed(), "the files may have changed before the detector started");
         assertFalse(watch.changed());
     }
 

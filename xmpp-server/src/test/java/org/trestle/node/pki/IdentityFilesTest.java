@@ -44,7 +44,7 @@ final class IdentityFilesTest {
         for (int i = 0; i < 10; i++) {
             Collections.shuffle(all, random);
             ServerIdentity identity = identity(issued, pem(all), null);
-            assertEquals(chain, identity.chain(), "the issuers in their order, and no root");
+            assertEquals(chain, identity.chain(), "the issuers in order, without the root");
             assertEquals(List.of(), CertificateChecks.problems(identity, "example.com", NOW));
         }
         assertEquals(
@@ -138,7 +138,7 @@ final class IdentityFilesTest {
         assertEquals(
                 List.of(),
                 CertificateChecks.problems(identity, "example.com", NOW),
-                "a company's root may be called Upper");
+                "a private root may have an uppercase name");
         assertEquals(
                 "the chain of a.crt ends at CN=Upper, which is not known here; unless clients trust it as a root, add its"
                         + " certificate to the file",

@@ -53,7 +53,7 @@ final class NodeCertificatesTest {
 
     @Test
     void aDomainIsServedWithTheCertificateThatCameWithIt() throws Exception {
-        assertEquals("CN=example.com", shownFor("example.net"), "the node's own, which names all domains");
+        assertEquals("CN=example.com", shownFor("example.net"), "the node's own certificate, which names all domains");
         done(settings.add(new HostedDomain("example.net", identity("CN:one.example.net"))));
         keys.renew(state);
         assertEquals("CN=one.example.net", shownFor("example.net"));

@@ -93,7 +93,7 @@ final class PkiFileTest {
     }
 
     @Test
-    void aCertificateInDerAndOneWithoutItsLinesAreRead() throws Exception {
+    void derAndBase64WithoutPemMarkersAreRead() throws Exception {
         byte[] der = issued.holder().getEncoded();
         assertEquals(List.of(issued.holder()), new PkiFile("a.cer", der).certificates());
         byte[] more = java.util.Arrays.copyOf(der, der.length + 1);

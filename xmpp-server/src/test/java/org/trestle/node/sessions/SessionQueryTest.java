@@ -177,7 +177,7 @@ final class SessionQueryTest {
     }
 
     @Test
-    void refusalsOfAllNodesComeTheLatestFirst() {
+    void refusalsOfAllNodesAreListedNewestFirst() {
         java.net.InetSocketAddress peer = new java.net.InetSocketAddress("192.0.2.7", 4000);
         LoginJournal early = journal(1_000);
         LoginJournal late = journal(2_000);
@@ -196,7 +196,7 @@ final class SessionQueryTest {
     }
 
     @Test
-    void aRefusalSaysWhetherItWasAComponentUnlessItsNodeIsOlder() {
+    void aRefusalIdentifiesComponentsUnlessItsNodeIsOlder() {
         LoginJournal journal = journal(1_000);
         journal.ofComponents().refused(new java.net.InetSocketAddress("192.0.2.7", 4000), null, "tls-failed", "no TLS");
         List<String> row = RefusedLogins.row(journal.refusals().get(0));
@@ -209,7 +209,7 @@ final class SessionQueryTest {
     }
 
     @Test
-    void rowsMayGrowLater() {
+    void rowsMayGainFieldsInLaterReleases() {
         byte[] grown = "[[\"a\",\"b\",{\"c\":1},\"new\"],[]]".getBytes(StandardCharsets.UTF_8);
         assertEquals(List.of(List.of("a", "b", "new"), List.of()), TextRows.decode(grown));
         assertThrows(UncheckedIOException.class, () -> TextRows.decode("[[\"a".getBytes(StandardCharsets.UTF_8)));

@@ -39,7 +39,7 @@ final class HostedDomainTest {
     }
 
     @Test
-    void aDamagedRowSaysWhichItIs() {
+    void aCorruptRowIsIdentified() {
         for (String damaged : new String[] {"", "01", "01010005"}) {
             assertEquals(
                     "the row of the domain a.test is damaged: it is truncated",

@@ -12,7 +12,7 @@ final class NetworkInterfacesTest {
     private final NetworkInterfaces two = new NetworkInterfaces(List.of("eth0", "ens4"));
 
     @Test
-    void lettersCountInterfaces() {
+    void lettersSelectInterfacesByPosition() {
         assertEquals("eth0", two.resolve("a"));
         assertEquals("ens4", two.resolve("B"));
         String refusal = assertThrows(IllegalArgumentException.class, () -> two.resolve("c"))
@@ -25,7 +25,7 @@ final class NetworkInterfacesTest {
         assertEquals("ens4", two.resolve("ens4"));
         assertEquals("10.0.0.1", two.resolve("10.0.0.1"));
         assertEquals(
-                "b", new NetworkInterfaces(List.of("eth0", "eth1", "b")).resolve("b"), "an interface may be called so");
+                "b", new NetworkInterfaces(List.of("eth0", "eth1", "b")).resolve("b"), "an interface may have this name");
     }
 
     @Test

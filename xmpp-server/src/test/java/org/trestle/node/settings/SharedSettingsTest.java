@@ -68,7 +68,7 @@ final class SharedSettingsTest {
     void notifiesImmediatelyAndOnChangesUntilClosed() {
         AtomicInteger changes = new AtomicInteger();
         Subscription watch = settings.watch(changes::incrementAndGet);
-        assertEquals(1, changes.get(), "something may have come while a node started");
+        assertEquals(1, changes.get(), "the settings may have changed during startup");
         settings.set(Setting.MOTD, "a");
         settings.add(new HostedDomain("example.net", null));
         watch.close();

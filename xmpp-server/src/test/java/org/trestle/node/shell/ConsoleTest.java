@@ -101,7 +101,7 @@ final class ConsoleTest {
             Path big = directory.resolve("big");
             assertEquals(new Run(0, "", ""), type("", "xmpp", "--node=" + directory, "big", "leave"));
             assertFalse(
-                    Files.exists(big) || Files.exists(directory.resolve("big.part")), "what is not finished is gone");
+                    Files.exists(big) || Files.exists(directory.resolve("big.part")), "an incomplete file is deleted");
 
             assertEquals(
                     big + "\n20000000\n",
@@ -132,7 +132,7 @@ final class ConsoleTest {
     /** C is what containers, cron and systemd have; its Java knows no letter beyond ASCII. */
     @ParameterizedTest
     @ValueSource(strings = {"C", "C.UTF-8"})
-    void lettersArriveInEveryLocale(String locale) throws Exception {
+    void unicodeArgumentsArriveInEveryLocale(String locale) throws Exception {
         Files.writeString(directory.resolve("müller.csv"), "1234567");
         Files.createDirectory(directory.resolve("grün"));
         try (ConsoleServer server = ConsoleServer.open(directory.resolve("grün"), 2, (invocation, terminal) -> {
@@ -154,7 +154,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void saysWhenThereIsNoTerminalToAskOn() throws Exception {
+    void reportsAMissingTerminalForAPrompt() throws Exception {
         try (ConsoleServer server = ConsoleServer.open(directory, 2, (invocation, terminal) -> {
             try {
                 terminal.secret("Password: ");
@@ -170,7 +170,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void saysWhenNoNodeRuns() throws Exception {
+    void reportsThatNoNodeIsRunning() throws Exception {
         assertEquals(
                 new Run(
                         1,
@@ -187,7 +187,7 @@ final class ConsoleTest {
 
     /** As the system does it for a process that was stopped: it takes what comes, and nobody looks at it. */
     @Test
-    void saysWhenANodeDoesNotAnswerAndAsksItForNothing() throws Exception {
+    void reportsAnUnresponsiveNodeAndSendsItNoCommand() throws Exception {
         Files.writeString(directory.resolve("lock"), "4711");
         try (ServerSocketChannel frozen = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             frozen.bind(UnixDomainSocketAddress.of(directory.resolve("admin.sock")), 1);
@@ -195,12 +195,12 @@ final class ConsoleTest {
                     + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
             long start = System.nanoTime();
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
-            assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "it waits for ever");
+            assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "the check times out instead of waiting forever");
             for (int asked = 0; asked < 2; asked++) { // more than may wait to be taken
                 assertFalse(ResponsivenessProbe.responds(directory));
             }
             try (SocketChannel typed = frozen.accept()) {
-                assertEquals(-1, typed.read(ByteBuffer.allocate(1)), "no command waits for the node to go on");
+                assertEquals(-1, typed.read(ByteBuffer.allocate(1)), "no command is queued for the frozen node");
             }
         }
     }
@@ -237,14 +237,14 @@ final class ConsoleTest {
     }
 
     @Test
-    void everyProgramSaysItsVersion() throws Exception {
+    void everyProgramPrintsItsVersion() throws Exception {
         Run version = type(null, "turn", "--version");
         assertEquals(0, version.exit());
         assertTrue(version.out().matches("Trestle \\S+, Java \\S+\n"), version.out());
     }
 
     @Test
-    void turnsAwayOneCommandTooMany() throws Exception {
+    void refusesCommandsBeyondTheConcurrencyLimit() throws Exception {
         CountDownLatch running = new CountDownLatch(1);
         CountDownLatch finish = new CountDownLatch(1);
         try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> {

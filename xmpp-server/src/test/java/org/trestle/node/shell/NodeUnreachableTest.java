@@ -14,7 +14,7 @@ final class NodeUnreachableTest {
     Path directory;
 
     @Test
-    void namesTheOwnerAndWhatToType() {
+    void namesTheOwnerAndTheRemedy() {
         assertEquals(
                 "the node in /srv/x is running, but accepts commands only from trestle and root; type: sudo -u trestle xmpp --node /srv/x …",
                 NodeUnreachable.explainOtherOwner("xmpp", Path.of("/srv/x"), "trestle", true));
@@ -40,7 +40,7 @@ final class NodeUnreachableTest {
     }
 
     @Test
-    void everybodyCanSeeThatANodeRuns() throws Exception {
+    void anyUserCanSeeThatANodeIsRunning() throws Exception {
         Path socket = directory.resolve(ConsoleServer.SOCKET);
         try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> 0)) {
             assertTrue(NodeUnreachable.listens(socket));

@@ -84,7 +84,7 @@ final class SyslogTest {
             server.receive(packet);
             String line = new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8);
             assertTrue(line.startsWith("<28>" + HEAD + " Liveness - \uFEFFxxxx"), line);
-            assertEquals(2048, packet.getLength(), "what receivers take at least");
+            assertEquals(2048, packet.getLength(), "the size that every receiver must accept");
         }
     }
 

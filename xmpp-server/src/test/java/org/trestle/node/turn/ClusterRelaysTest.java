@@ -138,7 +138,7 @@ final class ClusterRelaysTest {
     }
 
     @Test
-    void anAlternateSpeaksTheClientsTransportAndFamily() {
+    void anAlternateSupportsTheClientsTransportAndFamily() {
         assertEquals("10.61.7.3:3478", String.valueOf(relays.alternateFor(client(Transport.TCP))));
         assertEquals("10.61.7.3:5349", String.valueOf(relays.alternateFor(client(Transport.TLS))));
         FiveTuple ipv6 = new FiveTuple(
@@ -204,7 +204,7 @@ final class ClusterRelaysTest {
         down.add(THIRD);
         relays.refresh();
         TransportAddress second = Objects.requireNonNull(relays.alternateFor(client(Transport.TLS)));
-        assertNull(relays.nameAt(second), "the second one does not tell");
+        assertNull(relays.nameAt(second), "the second relay announces no name");
     }
 
     @Test
@@ -286,12 +286,12 @@ final class ClusterRelaysTest {
         assertNull(drain.alternateFor(client(Transport.UDP)));
         left.set(1);
         time.advance(Duration.ofMinutes(5));
-        assertEquals(0, over.get(), "one remains");
+        assertEquals(0, over.get(), "one allocation remains");
         left.set(0);
         time.advance(Duration.ofSeconds(1));
         assertEquals(1, over.get());
         time.advance(Duration.ofMinutes(10));
-        assertEquals(1, over.get(), "it is over once");
+        assertEquals(1, over.get(), "the drain completes only once");
     }
 
     @Test

@@ -61,7 +61,7 @@ final class TurnTablesTest {
     }
 
     @Test
-    void everyNodeAcceptsTheSame() {
+    void everyNodeAcceptsTheSameCredentials() {
         done(tables.user(new StaticUser("bench", "secret")));
         done(tables.ensureKey(NOW));
         done(elsewhere.ensureKey(NOW));
@@ -145,7 +145,7 @@ final class TurnTablesTest {
     }
 
     @Test
-    void aRevocationIsForgottenWhenTheLastKeyOfItsTimeIsRetired() {
+    void aRevocationIsDroppedWhenTheLastAffectedKeyIsRetired() {
         done(tables.ensureKey(NOW));
         assertTrue(refusal(new TurnTables(new LocalTables(), new SecureRandom()).revoke("alice"))
                 .contains("no key yet"));
@@ -162,7 +162,7 @@ final class TurnTablesTest {
         assertEquals(
                 CredentialRefusalCause.REVOKED,
                 verdict(elsewhere.credentials(), made, NOW),
-                "a generation is never given twice");
+                "a generation is never reused");
         assertEquals(CredentialRefusalCause.REVOKED, verdict(elsewhere.credentials(), plain, NOW));
     }
 
@@ -211,7 +211,7 @@ final class TurnTablesTest {
     }
 
     @Test
-    void aRelayOfANodeOfTheFirstFormatHasNoNameForTls() throws Exception {
+    void aRelayRowInTheFirstFormatHasNoTlsName() throws Exception {
         RelayAnnouncement relay = new RelayAnnouncement(
                 new NodeId("1f00000000000001"),
                 "192.0.2.1",

@@ -33,7 +33,7 @@ final class HostMetaRouteTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"example.com", "node_1.example.com:8443", "10.0.0.1:8443", "[2001:db8::1]"})
-    void namesTheHostThatWasAskedFor(String host) {
+    void usesTheRequestedHost(String host) {
         HttpAnswer json = answer("/.well-known/host-meta.json", host);
         assertEquals("application/json; charset=utf-8", json.headers().get(0).value());
         assertEquals(

@@ -93,7 +93,7 @@ public final class TestHttpServer implements AutoCloseable {
 
     /** Waits until the number of buffered request body bytes satisfies the predicate. */
     public void awaitContents(LongPredicate enough) {
-        await("bytes of contents", server::contents, enough);
+        await("bytes of content", server::contents, enough);
     }
 
     public void awaitConnections(LongPredicate enough) {

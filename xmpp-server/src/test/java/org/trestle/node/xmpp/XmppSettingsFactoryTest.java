@@ -27,7 +27,7 @@ final class XmppSettingsFactoryTest {
     Path data;
 
     @Test
-    void clientsNeedTlsUnlessOperatorAndAddressSayOtherwise() throws Exception {
+    void clientsNeedTlsUnlessTheConfigurationExemptsTheirAddress() throws Exception {
         assertTrue(tlsRequired("", "127.0.0.1"));
         assertFalse(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.1"));
         assertFalse(tlsRequired("trestle.clients.plain-on-loopback = true", "127.0.0.2", "::1"));

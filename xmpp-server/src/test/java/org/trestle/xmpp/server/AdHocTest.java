@@ -178,7 +178,7 @@ final class AdHocTest {
     }
 
     @Test
-    void twoStepsToTheEnd() {
+    void completesInTwoSteps() {
         Element first = command(send("action='execute'", ""));
         assertEquals("executing", first.attribute("status"));
         assertEquals(List.of("next"), actions(first));

@@ -118,7 +118,7 @@ final class AdminTest {
     }
 
     @Test
-    void theCommandsAreFoundByThoseWhoMayRunThem() throws Exception {
+    void commandsAreDiscoverableOnlyByAuthorizedUsers() throws Exception {
         String list = "<query xmlns='http://jabber.org/protocol/disco#items' node='" + COMMANDS + "'/>";
         TreeSet<String> nodes = admin.get(SERVER, list).children().stream()
                 .map(item -> Objects.requireNonNull(item.attribute("node")))
@@ -164,7 +164,7 @@ final class AdminTest {
 
     /** A change completes only when every node has it, because the caller may then use the account on any node. */
     @Test
-    void anAccountIsChangedWhenEveryNodeKnowsIt() throws Exception {
+    void anAccountChangeCompletesWhenEveryNodeHasAppliedIt() throws Exception {
         for (Supplier<CompletionStage<?>> change : List.<Supplier<CompletionStage<?>>>of(
                 () -> accounts(0).add(jid("carol"), "pw", false),
                 () -> accounts(0).passwd(jid("carol"), "other"),
@@ -185,7 +185,7 @@ final class AdminTest {
     }
 
     @Test
-    void addsAUserWhoExistsOnEveryNodeThen() throws Exception {
+    void addsAUserOnEveryNode() throws Exception {
         done(
                 admin,
                 "add-user",

@@ -102,7 +102,7 @@ final class BackPressureTest {
 
     /** The pause allowance is replenished at a tenth of the rate at which it is spent. */
     @Test
-    void manySlowReceiversTogetherStopASenderNoLongerThanOne() throws Exception {
+    void manySlowRecipientsPauseASenderNoLongerThanOne() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b").writable(false);
         Peer carol = cluster.node(0).client("carol", "c").writable(false);
@@ -168,7 +168,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void aCongestedLinkStopsItsSendersUntilItTakesMore() throws Exception {
+    void aCongestedLinkPausesItsSendersUntilItDrains() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(1).client("bob", "b");
         cluster.node(0).congested(true);
@@ -228,7 +228,7 @@ final class BackPressureTest {
     }
 
     @Test
-    void aWhiteSpaceIsASignOfLife() throws Exception {
+    void whiteSpaceCountsAsActivity() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         cluster.timers.advance(Duration.ofSeconds(65));

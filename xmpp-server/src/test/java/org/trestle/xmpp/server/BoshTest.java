@@ -56,7 +56,7 @@ final class BoshTest extends WebServers {
 
     /** XEP-0124 14: the network may lose responses and reorder requests. */
     @Test
-    void nothingIsLostOrDoneTwice() throws Exception {
+    void nothingIsLostOrDuplicated() throws Exception {
         try (Wire bob = Wire.client(clients(0), "bob", "b")) {
             BoshWire alice = BoshWire.client(port(0), "alice", "a");
             long rid = alice.rid;
@@ -76,7 +76,7 @@ final class BoshTest extends WebServers {
             bob.send(message("alice@trestle.test/a", "still here"));
             assertTrue(BoshWire.get(again).contains("<body>still here</body>"));
             assertEquals(NOT_FOUND, BoshWire.get(alice.request(alice.rid + 50, "", "")));
-            assertEquals(NOT_FOUND, alice.send(""), "the session ends with a number that cannot be");
+            assertEquals(NOT_FOUND, alice.send(""), "a request ID outside the window ends the session");
         }
     }
 
@@ -178,7 +178,7 @@ final class BoshTest extends WebServers {
                 "text | <bad-format",
                 "<message xmlns='jabber:client'/> | <not-authorized",
             })
-    void whatIsRefusedOn5222IsRefusedHere(String content, String condition) throws Exception {
+    void appliesTheSameRestrictionsAsTcp(String content, String condition) throws Exception {
         BoshWire alice = new BoshWire(port(0));
         alice.open("wait='60' hold='1'");
         String answer = alice.send(content);

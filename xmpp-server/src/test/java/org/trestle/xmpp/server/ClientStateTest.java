@@ -95,7 +95,7 @@ final class ClientStateTest {
     }
 
     @Test
-    void anActiveClientGetsAllAtOnceAndThenAsItComes() throws Exception {
+    void anActiveClientGetsQueuedStanzasAndThenNewOnesImmediately() throws Exception {
         bob.nonza("inactive").nonza("inactive");
         sendPresence("ann", Presence.Type.AVAILABLE, "1");
         hello();

@@ -134,7 +134,7 @@ final class ComponentLossTest {
     }
 
     @Test
-    void aCallBridgeThatComesBackInTimeMissesNothing() throws Exception {
+    void aCallBridgeThatReconnectsInTimeMissesNothing() throws Exception {
         Peer first = cluster.node(0).component("cb1").blockWrites();
         write(alice, 1, 3);
         cluster.settleAll();

@@ -42,7 +42,7 @@ final class ComponentsTest {
     }
 
     @Test
-    void aWrongSecretIsNamedForTheOperatorAndNotForThePeer() throws Exception {
+    void aWrongSecretIsExplainedToTheOperatorButNotToThePeer() throws Exception {
         assertEquals(StreamError.Condition.NOT_AUTHORIZED, refused("cb1.trestle.test", "secret-of-cb3"));
         String fingerprint = cluster.node(0).callBridges.find("cb3").fingerprint();
         String words = cluster.node(1).refusals.get(0);

@@ -56,7 +56,7 @@ final class CutOffTest {
                 Element body = message.child("body", Namespaces.CLIENT);
                 assertNotNull(body);
                 bodies.add(body.text());
-                assertNotNull(message.child("delay", "urn:xmpp:delay"), "it says since when it is on its way");
+                assertNotNull(message.child("delay", "urn:xmpp:delay"), "the message has a delay stamp");
             } else {
                 peer.send(assertInstanceOf(Iq.class, stanza).result());
             }

@@ -94,7 +94,7 @@ final class DiscoTest {
         assertEquals(
                 List.of("Trestle", "test"),
                 version.children().stream().map(Element::text).toList(),
-                "and no operating system");
+                "the operating system is not disclosed");
     }
 
     @Test
@@ -139,7 +139,7 @@ final class DiscoTest {
         assertEquals(node, info.attribute("node"));
         assertEquals(features(asks.get(SERVER, INFO)), features(info));
         asks.refused(Iq.Type.GET, SERVER, node(INFO, caps.attribute("node") + "#x"), Condition.ITEM_NOT_FOUND);
-        assertFalse(cluster.node(0).core.clientHost().features(false).contains(caps), "after the login only");
+        assertFalse(cluster.node(0).core.clientHost().features(false).contains(caps), "only after authentication");
         assertEquals(
                 caps,
                 cluster.node(1).core.clientHost().features(true).stream()
@@ -150,7 +150,7 @@ final class DiscoTest {
     }
 
     @Test
-    void contactAddressesStandInAFormAndChangeTheHash() throws Exception {
+    void contactAddressesAppearInAFormAndChangeTheHash() throws Exception {
         String before = caps().attribute("ver");
         cluster.node(1)
                 .tables

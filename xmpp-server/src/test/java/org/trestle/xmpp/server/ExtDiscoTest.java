@@ -105,7 +105,7 @@ final class ExtDiscoTest {
     }
 
     @Test
-    void onlyTheKindThatIsAskedFor() throws Exception {
+    void returnsOnlyTheRequestedType() throws Exception {
         Peer alice = cluster.node(0).client("alice", "tablet");
         Element asked =
                 Element.of("services", NAMESPACE).attribute("type", "turns").build();
@@ -182,7 +182,7 @@ final class ExtDiscoTest {
         assertNull(list.get(0).attribute("username"));
         assertEquals("everybody", list.get(1).attribute("username"));
         assertEquals("secret", list.get(1).attribute("password"));
-        assertNull(list.get(1).attribute("expires"), "they have no end that is known");
+        assertNull(list.get(1).attribute("expires"), "static credentials have no expiry");
         alice.send(request("2", credentials("turn.example.net", "turn")));
         Element answer = alice.expectIq(Iq.Type.RESULT, "2").child("credentials", NAMESPACE);
         assertNotNull(answer);

@@ -31,7 +31,7 @@ final class FeaturesTest {
     }
 
     @Test
-    void eachDocumentIsNamedAsPeopleCiteIt() {
+    void eachSpecificationHasItsUsualName() {
         for (FeatureInfo info : implemented()) {
             assertTrue(info.number().matches("(XEP-\\d{4}|RFC \\d{4})"), info::toString);
         }

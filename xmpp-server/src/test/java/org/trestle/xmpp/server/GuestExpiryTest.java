@@ -59,7 +59,7 @@ final class GuestExpiryTest {
         assertNotNull(error);
         assertEquals(StreamError.Condition.NOT_AUTHORIZED, error.condition());
         assertEquals(1, cluster.node(1).counted("xmpp.guests.removed"));
-        assertEquals(0, cluster.node(0).counted("xmpp.guests.removed"), "the leader alone");
+        assertEquals(0, cluster.node(0).counted("xmpp.guests.removed"), "only the leader removes the guest");
     }
 
     @Test
@@ -67,12 +67,12 @@ final class GuestExpiryTest {
         cluster.node(0).leads = true;
         cluster.kill(cluster.node(0));
         cluster.timers.advance(HOUR);
-        assertTrue(cluster.node(1).accounts.exists(GUEST), "the others give the leader a moment");
+        assertTrue(cluster.node(1).accounts.exists(GUEST), "the followers wait for the leader first");
         cluster.timers.advance(GuestExpiry.FOLLOWER_DELAY);
         assertFalse(cluster.node(1).accounts.exists(GUEST));
         assertFalse(cluster.node(2).accounts.exists(GUEST));
         cluster.log().cut(cluster.node(0).id, false);
-        assertFalse(cluster.node(0).accounts.exists(GUEST), "as soon as it hears of the others");
+        assertFalse(cluster.node(0).accounts.exists(GUEST), "the guest is removed as soon as the node reconnects");
     }
 
     @Test
@@ -97,7 +97,7 @@ final class GuestExpiryTest {
     }
 
     @Test
-    void manyThatEndAtOnceAllGo() throws Exception {
+    void manyGuestsThatExpireTogetherAreAllRemoved() throws Exception {
         for (int i = 0; i < 40; i++) {
             guest("many" + i + "@" + TestCluster.DOMAIN, HOUR);
         }
@@ -124,7 +124,7 @@ final class GuestExpiryTest {
         cluster.node(1).leads = true;
         cluster.timers.advance(GuestExpiry.SWEEP_INTERVAL);
         await(gone);
-        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size(), "of a guest who is still there");
+        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size(), "the row of a guest that has not expired");
     }
 
     private static <T> T await(CompletionStage<T> stage) throws Exception {

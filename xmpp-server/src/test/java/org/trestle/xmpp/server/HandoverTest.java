@@ -224,7 +224,7 @@ final class HandoverTest extends ReplicatedClusterFixture {
 
         evacuation(0).drainNode(null);
         evacuation(0).drainClients("other.example.com");
-        assertTrue(evacuation(0).acceptsClients(), "new clients are redirected, for there is no other node to try");
+        assertTrue(evacuation(0).acceptsClients(), "new clients are redirected, because there is no other node to try");
         StreamError error = alice.ended();
         assertNotNull(error);
         assertEquals("other.example.com", error.host());

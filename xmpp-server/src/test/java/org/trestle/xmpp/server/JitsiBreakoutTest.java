@@ -134,7 +134,7 @@ final class JitsiBreakoutTest {
         for (Peer each : List.of(alice, bob)) {
             Element destroy = user(present(each, room + "/" + nick(each))).child("destroy", Conference.MUC + "#user");
             assertNotNull(destroy);
-            assertEquals(ROOM.toString(), destroy.attribute("jid"), "they go back");
+            assertEquals(ROOM.toString(), destroy.attribute("jid"), "participants return to the main room");
             enter(each, ROOM, nick(each));
             until(each, ROOM + "/" + nick(each));
         }
@@ -177,7 +177,7 @@ final class JitsiBreakoutTest {
 
     /** All participants are in a breakout room when the focus restarts. */
     @Test
-    void theMeetingWaitsForThoseInItsBreakoutRooms() throws Exception {
+    void theMeetingPersistsWhileItsBreakoutRoomsAreOccupied() throws Exception {
         BareJid room = opened("Group 1");
         for (Peer each : List.of(alice, bob, carol)) {
             leaves(each, ROOM);
@@ -197,7 +197,7 @@ final class JitsiBreakoutTest {
         }
         meet.cluster.timers.advance(Duration.ofSeconds(35));
         meet.cluster.settle();
-        assertTrue(meet.cluster.node(0).tables.rows("rooms", ROOM.toString()).isEmpty(), "and ends with them");
+        assertTrue(meet.cluster.node(0).tables.rows("rooms", ROOM.toString()).isEmpty(), "the meeting ends with its breakout rooms");
     }
 
     @Test

@@ -192,7 +192,7 @@ final class JitsiCallTest extends WebServers {
                     .until("<presence [^>]*from='" + ann.address() + "'.*")
                     .group();
             assertTrue(seen.contains("<SourceInfo>{\"" + ann.nick + "-a0\":{\"muted\":true}}</SourceInfo>"), seen);
-            assertTrue(seen.contains("jid='" + ann.jid + "'"), "a client ignores who has no address: " + seen);
+            assertTrue(seen.contains("jid='" + ann.jid + "'"), "a client ignores occupants without a JID: " + seen);
             ben.web.until("<presence [^>]*from='" + ben.address() + "'.*<status code='110'/>.*");
             ann.web.until("<presence [^>]*from='" + ben.address() + "'.*");
 

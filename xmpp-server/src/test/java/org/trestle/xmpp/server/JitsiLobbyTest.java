@@ -208,7 +208,7 @@ final class JitsiLobbyTest {
 
     /** The moderator's client discovers the lobby from the breakout room, and invites users to the main room. */
     @Test
-    void aModeratorLetsPeopleInFromABreakoutRoom() throws Exception {
+    void aModeratorAdmitsUsersFromABreakoutRoom() throws Exception {
         sets(field("membersonly", "true"));
         BareJid room = breakoutRoom();
         alice.send(Presence.of(Presence.Type.UNAVAILABLE, null, Jid.of(ROOM + "/" + nick(alice))));
@@ -360,7 +360,7 @@ final class JitsiLobbyTest {
         assertNotNull(received);
         assertEquals(lobby.toString(), received.text());
         enter(bob, lobby, nick(bob), named("Bob"));
-        assertEquals("participant", item(present(bob, lobby + "/" + nick(bob)), "role"), "he runs nothing there");
+        assertEquals("participant", item(present(bob, lobby + "/" + nick(bob)), "role"), "bob is not a moderator of the lobby");
         enter(carol, LOBBY, nick(carol), named("Carol"));
         assertEquals(
                 Condition.NOT_ALLOWED.elementName(),
@@ -419,7 +419,7 @@ final class JitsiLobbyTest {
     }
 
     @Test
-    void aBreakoutRoomIsNoWayAroundTheLobby() throws Exception {
+    void aBreakoutRoomDoesNotBypassTheLobby() throws Exception {
         sets(field("membersonly", "true"));
         BareJid room = breakoutRoom();
         enter(bob, room, nick(bob)).expectError(Condition.NOT_ALLOWED, room + "/" + nick(bob));

@@ -141,7 +141,7 @@ final class JitsiPollsTest {
         assertEquals(5000, time(users, alice));
         assertEquals(3000, time(users, bob));
         long hers = time(users, carol);
-        assertEquals(true, hers >= 2000 && hers <= 4000, () -> "she spoke until her node was gone: " + hers);
+        assertEquals(true, hers >= 2000 && hers <= 4000, () -> "carol spoke until her node failed: " + hers);
     }
 
     private static long time(Map<?, ?> users, Peer who) {

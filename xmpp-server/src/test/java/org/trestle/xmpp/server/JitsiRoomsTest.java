@@ -229,7 +229,7 @@ final class JitsiRoomsTest {
         enter(bob, ROOM, nick(bob));
         until(bob, ROOM + "/" + nick(alice));
         Presence back = present(bob, ROOM + "/" + nick(bob));
-        assertEquals("participant", item(back, "role"), "he is no owner any more");
+        assertEquals("participant", item(back, "role"), "bob has lost his ownership");
     }
 
     /** The focus does not appoint another moderator until then. */
@@ -343,7 +343,7 @@ final class JitsiRoomsTest {
         enter(one, brewery, "jvb-1.example");
         until(one, brewery + "/jvb-1.example");
         enter(meet.focus, brewery, "focus");
-        assertEquals(1, until(meet.focus, brewery + "/focus").size(), "the bridge that was there");
+        assertEquals(1, until(meet.focus, brewery + "/focus").size(), "the bridge that joined earlier");
         enter(other, brewery, "jvb-2.example");
         assertEquals(1, until(other, brewery + "/jvb-2.example").size(), "the focus, and no other bridge");
         until(meet.focus, brewery + "/jvb-2.example");

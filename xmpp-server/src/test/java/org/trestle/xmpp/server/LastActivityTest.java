@@ -71,7 +71,7 @@ final class LastActivityTest {
     }
 
     @Test
-    void aResourceIsAskedByItsOwnAndNotByStrangers() throws Exception {
+    void aResourceIsNotQueriedByUnauthorizedUsers() throws Exception {
         Peer phone = cluster.node(1).client("alice", "phone");
         IqRequester unauthenticated = new IqRequester(cluster.node(0).client("bob", "b"));
         unauthenticated.refused(Iq.Type.GET, "alice@" + SERVER + "/phone", LAST, Condition.FORBIDDEN);
@@ -88,7 +88,7 @@ final class LastActivityTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         bob.breakConnection();
-        assertEquals(List.of(), cluster.node(1).tables.rows(TABLE), "nothing yet: it is collected");
+        assertEquals(List.of(), cluster.node(1).tables.rows(TABLE), "nothing is committed while the batch is collected");
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(1).tables.rows(TABLE).size(), "alice's login, bob's logout");
         long version = cluster.node(1).tables.rows(TABLE).get(0).version();
@@ -97,7 +97,7 @@ final class LastActivityTest {
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(2).tables.rows(TABLE).size());
         cluster.timers.advance(Duration.ofSeconds(5));
-        assertEquals(version + 2, next(), "and no more while nobody comes or goes");
+        assertEquals(version + 2, next(), "no further command without a login or logout");
     }
 
     /** Returns the log index of the latest write to the table. */
@@ -109,7 +109,7 @@ final class LastActivityTest {
     }
 
     @Test
-    void aLogoutIsKnownOnEveryNodeAtOnceToThoseWhoMayKnow() throws Exception {
+    void aLogoutIsImmediatelyVisibleToSubscribersOnEveryNode() throws Exception {
         Peer alice = cluster.node(1).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b").available(0);
         alice.send(Presence.of(Presence.Type.SUBSCRIBE, null, Jid.of("bob@" + SERVER)));
@@ -122,7 +122,7 @@ final class LastActivityTest {
         cluster.timers.advance(Duration.ofMinutes(10));
         // Use a new connection, because the first one has been idle long enough to be pinged.
         IqRequester later = new IqRequester(cluster.node(1).client("alice", "later"));
-        assertEquals("602", seconds(later, "bob@" + SERVER), "when it is in the table alone");
+        assertEquals("602", seconds(later, "bob@" + SERVER), "the time is read from the table");
     }
 
     @Test

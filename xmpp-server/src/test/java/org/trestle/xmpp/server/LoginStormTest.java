@@ -53,7 +53,7 @@ final class LoginStormTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void everybodySeesEverybodyForTwoCommandsEach(int nodes) throws Exception {
+    void allUsersSeeEachOtherWithTwoCommitsPerLogin(int nodes) throws Exception {
         try (TestCluster cluster = new TestCluster(nodes)) {
             befriend(cluster);
             List<Peer> peers = new ArrayList<>();

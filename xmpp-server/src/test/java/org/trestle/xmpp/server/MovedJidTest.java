@@ -56,7 +56,7 @@ final class MovedJidTest {
         bob.expectMessage("third");
         alice.expectNothing();
         assertEquals(
-                1.0, cluster.node(2).counted("xmpp.route.dropped", "why", "overtaken"), "presence is a state: dropped");
+                1.0, cluster.node(2).counted("xmpp.route.dropped", "why", "overtaken"), "overtaken presence is dropped");
     }
 
     @Test

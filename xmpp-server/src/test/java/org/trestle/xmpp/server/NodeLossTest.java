@@ -70,7 +70,7 @@ final class NodeLossTest {
     }
 
     @Test
-    void aStandbyTakesOverWithoutABounceAndKnowsWhoIsGone() throws Exception {
+    void aStandbyTakesOverWithoutABounceAndGetsUnavailablePresence() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
         Peer standby = cluster.node(1).component("cb1");
         Peer active = cluster.node(0).component("cb1");
@@ -93,7 +93,7 @@ final class NodeLossTest {
     }
 
     @Test
-    void aConnectionThatCameLaterKnowsWhoIsGone() throws Exception {
+    void aLaterConnectionGetsUnavailablePresence() throws Exception {
         Peer first = cluster.node(1).component("cb1");
         Peer alice = cluster.node(0).client("alice", "a");
         sendPresence(alice, first.jid, first);
@@ -198,7 +198,7 @@ final class NodeLossTest {
     }
 
     @Test
-    void thePresenceOfAnOlderSessionIsNotTakenForThatOfTheNewer() throws Exception {
+    void thePresenceOfAnOlderSessionIsNotMistakenForThatOfTheNewer() throws Exception {
         Peer bob = cluster.node(2).client("bob", "b");
         Peer old = cluster.node(1).client("alice", "a");
         CompletableFuture<Void> gate = new CompletableFuture<>();

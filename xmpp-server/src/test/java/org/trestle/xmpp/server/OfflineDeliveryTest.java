@@ -144,7 +144,7 @@ final class OfflineDeliveryTest extends OfflineFixture {
         bob.available(0);
         bob.expectMessage("one");
         pass(bob, 8);
-        assertEquals(1, stored(), "it may be on its way");
+        assertEquals(1, stored(), "the message may be in flight");
         // The count covers the client's own presence and the message.
         bob.on(() -> bob.management().acknowledged(2));
         pass(bob, 5);

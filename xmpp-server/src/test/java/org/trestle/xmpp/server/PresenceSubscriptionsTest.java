@@ -23,7 +23,7 @@ import org.trestle.xmpp.xml.Element;
 final class PresenceSubscriptionsTest extends RosterHarness {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aSubscriptionIsAskedForAndGiven(int node) throws Exception {
+    void aSubscriptionIsRequestedAndApproved(int node) throws Exception {
         Peer alice = interested(0, "alice", "a").available(1);
         Peer bob = interested(node, "bob", "b").available(2);
         Peer shy = interested(node, "bob", "shy");
@@ -164,7 +164,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
     }
 
     @Test
-    void aComponentAsksAndIsAsked() throws Exception {
+    void aComponentSendsAndReceivesSubscriptionRequests() throws Exception {
         Peer alice = interested(0, "alice", "a").available(0);
         Peer bridge = cluster.node(1).component("cb1");
         Jid room = Jid.of("room@cb1.trestle.test");
@@ -199,7 +199,7 @@ final class PresenceSubscriptionsTest extends RosterHarness {
     }
 
     @Test
-    void aRemovedAccountIsNobodysContactAnyMore() throws Exception {
+    void deletingAnAccountCancelsItsSubscriptions() throws Exception {
         for (Jid account : List.of(ALICE, BOB)) {
             cluster.node(0)
                     .accounts

@@ -158,7 +158,7 @@ final class PresenceTest {
     // 4.6: directed presence
 
     @Test
-    void directedPresenceIsForOneAndEndsWithTheSession() throws Exception {
+    void directedPresenceReachesOneRecipientAndEndsWithTheSession() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer carol = cluster.node(1).client("carol", "c").available(0);
         alice.send(Presence.of(Presence.Type.AVAILABLE, null, carol.jid));

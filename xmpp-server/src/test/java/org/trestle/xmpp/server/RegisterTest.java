@@ -107,7 +107,7 @@ final class RegisterTest {
     }
 
     @Test
-    void componentsAndThoseWithoutAnAccountHaveNothingToChange() throws Exception {
+    void componentsAndAnonymousUsersCannotChangeARegistration() throws Exception {
         new IqRequester(cluster.node(0).component("cb1"))
                 .refused(Iq.Type.SET, SERVER, query("<remove/>"), Condition.NOT_ALLOWED);
         new IqRequester(cluster.node(0).client("nobody", "n"))
@@ -131,7 +131,7 @@ final class RegisterTest {
         for (int i = 0; i < 5; i++) {
             assertFalse(made("c" + i, "2001:db8::" + i).isError());
         }
-        assertTrue(made("c5", "2001:db8::99").isError(), "one network of IPv6");
+        assertTrue(made("c5", "2001:db8::99").isError(), "one IPv6 network");
         assertFalse(made("c6", "2001:db8:0:1::1").isError());
         cluster.timers.advance(Duration.ofHours(1));
         assertFalse(made("a5", "192.0.2.1").isError());

@@ -105,7 +105,7 @@ final class ResumptionTest {
     }
 
     @Test
-    void aClientIsAskedWhenManyWaitOrASecondHasPassed() throws Exception {
+    void anAcknowledgementIsRequestedAfterManyStanzasOrOneSecond() throws Exception {
         enabled(bob);
         alice.chat(bob.jid, "0");
         bob.expectMessage("0");
@@ -235,7 +235,7 @@ final class ResumptionTest {
     }
 
     @Test
-    void aClientMayAskForLessTime() throws Exception {
+    void aClientMayRequestAShorterTimeout() throws Exception {
         alice.available(0);
         assertNotNull(bob.enable(true, 10));
         bob.send(Presence.of(Presence.Type.AVAILABLE, null, alice.jid));
@@ -289,7 +289,7 @@ final class ResumptionTest {
     }
 
     @Test
-    void aSessionWithoutConnectionKeepsABoundedNumber() throws Exception {
+    void theQueueOfADetachedSessionIsBounded() throws Exception {
         enabled(bob);
         bob.breakConnection();
         for (int i = 0; i < MAX_COUNT; i++) {

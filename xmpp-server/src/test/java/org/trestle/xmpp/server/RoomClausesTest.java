@@ -105,7 +105,7 @@ final class RoomClausesTest extends RoomFixture {
     }
 
     @Test
-    void aNewcomersLimitsCountWholeStanzasAndAnyDate() throws Exception {
+    void historyLimitsCountWholeStanzasAndAcceptAnyDate() throws Exception {
         says(bob, "one");
         says(bob, "two");
         assertEquals(List.of("two"), history("maxchars", "600"));
@@ -113,7 +113,7 @@ final class RoomClausesTest extends RoomFixture {
     }
 
     @Test
-    void aNewcomerLearnsWhenAndByWhomTheSubjectWasSet() throws Exception {
+    void aNewOccupantLearnsWhenAndByWhomTheSubjectWasSet() throws Exception {
         assertLacks("<delay", reads(sends(alice, Message.Type.GROUPCHAT, ROOM, "<subject>plans</subject>"), "plans"));
         Stanza subject = last(enters(dave, "dave"));
         assertHas("<delay xmlns='urn:xmpp:delay' from='" + ROOM + "'", subject);

@@ -174,7 +174,7 @@ final class RoomClientBehaviorTest {
     }
 
     @Test
-    void theOthersSeeWhichOfTwoClientsUnderOneNameStays() throws Exception {
+    void occupantsSeeWhichOfTwoClientsWithOneNicknameRemains() throws Exception {
         joinAll(alice, bob, carol);
         configure(alice, field("whois", "anyone"));
         assertEquals(List.of("104", "172"), codes(bob.expect()));

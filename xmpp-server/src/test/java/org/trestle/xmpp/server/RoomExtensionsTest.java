@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 /** Tests self-ping (XEP-0410) and direct invitations (XEP-0249). */
 final class RoomExtensionsTest extends RoomFixture {
     @Test
-    void theRoomAnswersTheSelfPingOfEachClientUnderOneName() throws Exception {
+    void theRoomAnswersTheSelfPingOfEachClientThatSharesANickname() throws Exception {
         assertHas("#self-ping-optimization", get(dave, INFO));
         Peer phone = cluster.node(0).client("bob", "phone");
         enters(phone, "bob");

@@ -115,7 +115,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 .map(each -> each.presence().length)
                 .toList();
         long small = sizes.stream().filter(size -> size < 60_000).count();
-        assertEquals(attackers.size() - 5 + 1, small, "of five large ones some go; the others and the focus stay");
+        assertEquals(attackers.size() - 5 + 1, small, "some of the five large participants are removed; the others and the focus stay");
         assertTrue(sizes.size() - small < 5);
     }
 
@@ -268,7 +268,7 @@ final class RoomQuotaTest extends RoomBudgetFixture {
     }
 
     @Test
-    void theFocusTakesNoPlaceInAMeeting() throws Exception {
+    void theFocusDoesNotCountTowardsTheOccupantLimit() throws Exception {
         await(Setting.ROOM_OCCUPANTS.set(tables, 2));
         meet.meet("standup", meet.participant(0, "standup"), meet.participant(1, "standup"));
 

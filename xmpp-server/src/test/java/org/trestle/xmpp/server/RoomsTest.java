@@ -67,7 +67,7 @@ final class RoomsTest {
         assertEquals(
                 null,
                 item(bob.expectPresence(Presence.Type.AVAILABLE, in("alice")), "jid"),
-                "who is who is not for all");
+                "real JIDs are hidden from participants");
         assertEquals("participant", item(bob.expectPresence(Presence.Type.AVAILABLE, in("bob")), "role"));
         assertEquals(bob.jid.toString(), item(alice.expectPresence(Presence.Type.AVAILABLE, in("bob")), "jid"));
         enter(carol, "bob").expectError(Condition.CONFLICT, ROOM + "/bob");
@@ -189,7 +189,7 @@ final class RoomsTest {
                 each.expectPresence(Presence.Type.AVAILABLE, in("carol"));
             }
         }
-        assertTrue(cluster.node(0).tables.rows("room-events", ROOM + "/").size() < 40, "old words are taken out");
+        assertTrue(cluster.node(0).tables.rows("room-events", ROOM + "/").size() < 40, "old events are deleted");
     }
 
     private static List<String> bodies(Peer reader, int count) throws Exception {
@@ -330,7 +330,7 @@ final class RoomsTest {
         phone.expectPresence(Presence.Type.AVAILABLE, in("bob"));
         alice.expectPresence(Presence.Type.AVAILABLE, in("bob"));
         phone.message(Message.Type.GROUPCHAT, ROOM, "still me").expectMessage("still me");
-        assertEquals(in("bob"), alice.expectMessage("still me").from(), "nobody was told that he had gone");
+        assertEquals(in("bob"), alice.expectMessage("still me").from(), "no unavailable presence was sent");
         phone.send(Presence.of(Presence.Type.UNAVAILABLE, null, in("bob")));
         phone.expectPresence(Presence.Type.UNAVAILABLE, in("bob"));
         alice.expectPresence(Presence.Type.UNAVAILABLE, in("bob"));

@@ -170,7 +170,7 @@ final class RosterTest extends RosterHarness {
     }
 
     @Test
-    void withoutAClusterAChangeIsRefused() throws Exception {
+    void withoutAQuorumAChangeIsRefused() throws Exception {
         Peer alice = interested(0, "alice", "a");
         cluster.log().cut(cluster.node(0).id, true);
         set(alice, item("nurse@other.test").build());
@@ -182,7 +182,7 @@ final class RosterTest extends RosterHarness {
     }
 
     @Test
-    void aFullRosterTakesNoMore() throws Exception {
+    void aFullRosterAcceptsNoMoreItems() throws Exception {
         Peer alice = interested(0, "alice", "a");
         for (int i = 0; i < 1_000; i++) {
             set(alice, item("c" + i + "@other.test").build());

@@ -71,7 +71,7 @@ final class RoutingRulesTest {
     // 8.3, 8.4: the server.
 
     @Test
-    void theServerAnswersWhatItKnowsAndRefusesTheRest() throws Exception {
+    void theServerAnswersSupportedRequestsAndRefusesTheRest() throws Exception {
         get("trestle.test");
         alice.expectIq(Iq.Type.RESULT, "q");
         alice.send(Iq.of(Iq.Type.GET, null, Jid.of("trestle.test"), "q", UNKNOWN));
@@ -211,7 +211,7 @@ final class RoutingRulesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aConnectedResourceGetsEverythingThatIsForItself(int node) throws Exception {
+    void aConnectedResourceGetsAllStanzasForItsFullJid(int node) throws Exception {
         Peer bob = cluster.node(node).client("bob", "b");
         for (Message.Type type : Message.Type.values()) {
             alice.message(type, BOB + "/b", type.name());
@@ -232,7 +232,7 @@ final class RoutingRulesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void aResourceThatIsNotThere(int node) throws Exception {
+    void anUnboundResource(int node) throws Exception {
         Peer bob = cluster.node(node).client("bob", "b").available(0);
         String gone = BOB + "/gone";
         for (Message.Type type :
@@ -254,7 +254,7 @@ final class RoutingRulesTest {
     // Other domains.
 
     @Test
-    void anUnknownDomainIsNotFoundAndAKnownComponentIsAway() throws Exception {
+    void anUnknownDomainIsNotFoundAndADisconnectedComponentIsUnavailable() throws Exception {
         alice.message(Message.Type.CHAT, "someone@elsewhere.example", "hello");
         alice.expectError(REMOTE_SERVER_NOT_FOUND, "someone@elsewhere.example");
         get("elsewhere.example");

@@ -57,7 +57,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void theNodeThatTakesItOverCanDieToo() throws Exception {
+    void aSessionSurvivesTheFailureOfItsNewNode() throws Exception {
         String id = enabled(alice);
         bob.chat(alice.jid, "1");
         alice.expectMessage("1");
@@ -349,7 +349,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
 
     /** XEP-0198 4: a client closes the stream if the server's handled count decreases. */
     @Test
-    void aCountIsNeverLowerThanBefore() throws Exception {
+    void theHandledCountNeverDecreases() throws Exception {
         String id = enabled(alice);
         cluster.node(0).barriersBlocked = true;
         alice.chat(bob.jid, "1");
@@ -362,12 +362,12 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
     }
 
     @Test
-    void aNodeThatStopsLeavesItsSessionsToo() throws Exception {
+    void sessionsSurviveAGracefulShutdown() throws Exception {
         String id = enabled(alice);
         bob.chat(alice.jid, "1");
         alice.expectMessage("1");
         cluster.node(0).core.close("the node stops", true);
-        assertNull(alice.ended(), "an error would end what a browser knows of its session");
+        assertNull(alice.ended(), "a stream error would make a browser discard its resumption state");
         bob.chat(alice.jid, "2");
         bob.expectNothing();
         loseNode(0);
@@ -405,7 +405,7 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         cluster.settle();
         assertNotNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
         cluster.node(1).serve(true);
-        assertNull(cluster.node(2).directory.binding("alice@trestle.test", "a"), "this one does still wait there");
+        assertNull(cluster.node(2).directory.binding("alice@trestle.test", "a"), "the waiting session ends once the node serves");
     }
 
     @Test

@@ -53,7 +53,7 @@ final class SessionPoliciesTest {
     }
 
     @Test
-    void aResourceThatIsTakenIsRefused() throws Exception {
+    void aResourceInUseIsRefused() throws Exception {
         policy(ConflictPolicy.REFUSE);
         Peer alice = cluster.node(0).client("alice", "a");
         StanzaError error = assertInstanceOf(BindResult.Refused.class, bind(cluster.node(1), "a"))

@@ -97,7 +97,7 @@ final class SessionsTest {
     }
 
     @Test
-    void theMessageOfTheDayComesOnceWithTheFirstPresence() throws Exception {
+    void theMessageOfTheDayIsSentOnceAfterInitialPresence() throws Exception {
         set("motd", "Maintenance on <Sunday>");
         Peer alice = cluster.node(1).client("alice", "a").available(0);
         alice.expectMessage("Maintenance on <Sunday>");
@@ -128,7 +128,7 @@ final class SessionsTest {
         fresh.expectMessage("for the new one");
         assertEquals(1, cluster.node(0).directory.bindings("alice@trestle.test").size());
         assertEquals(
-                node == 0 ? 2 : 1, cluster.node(0).core.sessions().size(), "bob's, and hers when it is on this node");
+                node == 0 ? 2 : 1, cluster.node(0).core.sessions().size(), "bob's session, and alice's if it is on this node");
     }
 
     @ParameterizedTest
@@ -152,7 +152,7 @@ final class SessionsTest {
     }
 
     @Test
-    void aForeignSenderEndsTheStreamAndOnesOwnIsStamped() throws Exception {
+    void aForeignFromEndsTheStreamAndAMissingOneIsStamped() throws Exception {
         Peer bob = cluster.node(1).client("bob", "b");
         Peer alice = cluster.node(0).client("alice", "a");
         for (String own : List.of("alice@trestle.test", "alice@trestle.test/a")) {
@@ -168,7 +168,7 @@ final class SessionsTest {
     }
 
     @Test
-    void presenceIsPublishedAndTakenBack() throws Exception {
+    void presenceIsPublishedAndWithdrawn() throws Exception {
         Peer alice = cluster.node(0).client("alice", "a");
         assertEquals(0, binding("alice", "a").attributes().length);
         alice.available(-7);

@@ -119,7 +119,7 @@ final class SilentStandbyTest {
     }
 
     @Test
-    void sessionsOutliveAMomentInWhichNoNodeHasAMajority() throws Exception {
+    void sessionsSurviveABriefLossOfQuorum() throws Exception {
         String bobs = bob.enable(true, 0);
         cluster.node(1).client("carol", "c");
         cluster.node(2).keepsDeliveredFrames = true;
@@ -142,7 +142,7 @@ final class SilentStandbyTest {
         assertInstanceOf(ResumeResult.Resumed.class, bob.resume(cluster.node(1), him, bobs, 0));
         him.chat(alice.jid, "2");
         her.expectMessage("2");
-        assertNull(node.directory.binding("carol@trestle.test", "c"), "she could not go on");
+        assertNull(node.directory.binding("carol@trestle.test", "c"), "alice could not resume");
     }
 
     /** The node on which Alice resumes has not yet seen her old node start a new epoch. */

@@ -86,8 +86,8 @@ final class StreamDrainerTest {
         leave();
         assertRedirected(plain);
         pass(Duration.ofSeconds(2));
-        assertFalse(alice.isEnded(), "it has not said that it has the message");
-        assertNotNull(alice.requests.poll(), "it was asked");
+        assertFalse(alice.isEnded(), "alice has not acknowledged the message");
+        assertNotNull(alice.requests.poll(), "an acknowledgement was requested");
         alice.acknowledge(1);
         pass(STEP);
         assertRedirected(alice);
@@ -131,7 +131,7 @@ final class StreamDrainerTest {
         leave();
         pass(Duration.ofSeconds(1));
         assertRedirected(older);
-        assertFalse(newer.isEnded() || second.isEnded(), "they wait for cb1 to be elsewhere");
+        assertFalse(newer.isEnded() || second.isEnded(), "the other connections stay open until cb1 has connected elsewhere");
         assertEquals("cb1.trestle.test", leaving.core.remaining().moving());
         alice.chat(newer.jid, "meanwhile");
         newer.expectMessage("meanwhile");
@@ -189,6 +189,6 @@ final class StreamDrainerTest {
         alice.expectNothing();
         pass(Duration.ofSeconds(11));
         alice.expectError(StanzaError.Condition.RECIPIENT_UNAVAILABLE, "cb1.trestle.test");
-        assertNull(leaving.core.remaining().moving(), "the next one need not wait for it");
+        assertNull(leaving.core.remaining().moving(), "the next component does not wait for cb1");
     }
 }

@@ -45,7 +45,7 @@ final class StreamErrorsTest {
 
     /**
      * The server never sends this error. Authentication involves nothing outside the cluster, and the RFC requires
-     * internal-server-error for failures within the administrative domain; see {@code theClusterIsNoRemoteEntity}.
+     * internal-server-error for failures within the administrative domain; see {@code aClusterFailureIsNotReportedAsARemoteFailure}.
      */
     private static final Set<Condition> NEVER_SENT = EnumSet.of(Condition.REMOTE_CONNECTION_FAILED);
 
@@ -82,7 +82,7 @@ final class StreamErrorsTest {
             return response -> {
                 String name = new String(response, StandardCharsets.UTF_8).split("\0")[1];
                 if (name.equals(WHO_FAILS)) {
-                    throw new IllegalStateException("a mistake of ours");
+                    throw new IllegalStateException("an internal error");
                 }
                 Instant until = name.equals(WHO_EXPIRES) ? Instant.now() : null;
                 return CompletableFuture.completedFuture(new SaslStep.Success(new byte[0], name, until));
@@ -274,7 +274,7 @@ final class StreamErrorsTest {
      * RFC 6120 4.9.3.15: a failure within the administrative domain must not be reported as remote-connection-failed.
      */
     @Test
-    void theClusterIsNoRemoteEntity() throws Exception {
+    void aClusterFailureIsNotReportedAsARemoteFailure() throws Exception {
         InetSocketAddress address = servers.get(USUAL).components().get(0);
         cluster.log().cut(cluster.node(USUAL).id, true);
         kept(Wire.component(address, "cb1", "secret-of-cb1"))

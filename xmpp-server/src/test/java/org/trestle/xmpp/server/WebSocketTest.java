@@ -17,7 +17,7 @@ final class WebSocketTest extends WebServers {
     }
 
     @Test
-    void talksWithOthersWhereverTheyAre() throws Exception {
+    void exchangesMessagesAcrossTransportsAndNodes() throws Exception {
         try (WebWire alice = WebWire.client(port(0), "alice", "a");
                 WebWire bob = WebWire.client(port(1), "bob", "b");
                 Wire carol = Wire.client(clients(1), "carol", "c")) {
@@ -92,7 +92,7 @@ final class WebSocketTest extends WebServers {
     }
 
     @Test
-    void aServerThatStopsSaysSo() throws Exception {
+    void aStoppingServerNotifiesTheClient() throws Exception {
         try (WebWire alice = WebWire.client(port(0), "alice", "a")) {
             servers.get(0).drainClients("node2.example.com:5222");
             alice.until("<close xmlns='urn:ietf:params:xml:ns:xmpp-framing'" + " see-other-uri='ws://node2.example.com:"

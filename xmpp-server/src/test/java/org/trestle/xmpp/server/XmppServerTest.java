@@ -158,7 +158,7 @@ final class XmppServerTest extends RealServers {
     }
 
     @Test
-    void theSameJidAgainLosesNothingAndEndsTheOlderStream() throws Exception {
+    void rebindingAJidLosesNothingAndEndsTheOlderStream() throws Exception {
         try (Wire bob = Wire.client(clients(1), "bob", "b");
                 Wire first = Wire.client(clients(0), "alice", "a")) {
             for (int round = 0; round < 10; round++) {
@@ -258,7 +258,7 @@ final class XmppServerTest extends RealServers {
     }
 
     @Test
-    void aPortThatIsTakenIsNamed() {
+    void aPortInUseIsReported() {
         ExecutionException failed = assertThrows(
                 ExecutionException.class, () -> open(cluster.node(0), clients(1).getPort()));
         IOException cause = assertInstanceOf(IOException.class, failed.getCause());

@@ -131,7 +131,7 @@ final class StanzaTest {
     }
 
     @Test
-    void isATreeWhenAsked() {
+    void parsesItsPayloadOnDemand() {
         String text = "<message from='a@b/c' to='d@e' id='1' type='chat' xml:lang='de'><body>x</body></message>";
         Element tree = valid(text, Namespaces.CLIENT).element();
         assertEquals(text.replace("<message", "<message xmlns='jabber:client'"), tree.toString());
@@ -139,7 +139,7 @@ final class StanzaTest {
     }
 
     @Test
-    void getsAnotherSenderAndReceiver() {
+    void senderAndRecipientCanBeReplaced() {
         Stanza stanza = valid("<message to='d@e'><body>x</body></message>", Namespaces.CLIENT);
         Stanza moved = stanza.withFrom(Jid.of("a@b/c")).withTo(null);
         assertEquals("<message from='a@b/c'><body>x</body></message>", written(moved));

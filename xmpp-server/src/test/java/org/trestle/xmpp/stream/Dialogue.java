@@ -176,7 +176,7 @@ final class Dialogue {
         switch (what) {
             case "closed" -> assertTrue(!channel.isOpen(), "the connection is still open");
             case "open" -> assertTrue(channel.isOpen(), "the connection is closed");
-            case "paused" -> assertTrue(!channel.config().isAutoRead(), "the server goes on reading");
+            case "paused" -> assertTrue(!channel.config().isAutoRead(), "the server continues reading");
             default -> {
                 if (what.startsWith("told")) {
                     assertEquals(what, ("told " + String.join("; ", host.received)).trim());
@@ -273,7 +273,7 @@ final class Dialogue {
         }
         StringBuilder frames = new StringBuilder();
         while (bytes.isReadable()) {
-            assertEquals(0x81, bytes.readUnsignedByte(), "a whole text");
+            assertEquals(0x81, bytes.readUnsignedByte(), "a complete text frame");
             int length = bytes.readUnsignedByte();
             length = length == 126 ? bytes.readUnsignedShort() : length;
             frames.append(bytes.readCharSequence(length, StandardCharsets.UTF_8))
@@ -293,13 +293,13 @@ final class Dialogue {
     }
 
     private void end() {
-        assertEquals("", back(), "the server said something that nobody expected");
+        assertEquals("", back(), "the server sent unexpected output");
         channel.close();
         channel.runPendingTasks();
         channel.releaseOutbound();
         channel.releaseInbound();
         assertEquals(
-                0, allocator.metric().usedDirectMemory() + allocator.metric().usedHeapMemory(), "buffers are left");
+                0, allocator.metric().usedDirectMemory() + allocator.metric().usedHeapMemory(), "buffers were leaked");
     }
 
     private static final class Pipe extends EmbeddedChannel {

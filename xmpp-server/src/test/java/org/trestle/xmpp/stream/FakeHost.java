@@ -168,7 +168,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
             events.add("stanza " + stanza.name());
             came += counting ? 1 : 0;
             if (stanza.child("bug", "urn:bug") != null) {
-                throw new IllegalStateException("a mistake in a session");
+                throw new IllegalStateException("an internal error in a session");
             }
             if (stanza.child("close", "urn:close") != null) {
                 stream.close(null);

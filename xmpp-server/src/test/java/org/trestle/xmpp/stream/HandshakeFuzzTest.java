@@ -17,7 +17,7 @@ final class HandshakeFuzzTest {
         peer.send("</stream:stream>".getBytes(StandardCharsets.UTF_8));
         boolean knowsIt = new String(input, StandardCharsets.UTF_8).contains("right");
         assertFalse(!knowsIt && peer.received().contains("<handshake/>"), "accepted");
-        assertFalse(!knowsIt && peer.events().toString().contains("stanza"), "a stanza came through");
+        assertFalse(!knowsIt && peer.events().toString().contains("stanza"), "a stanza was accepted");
         assertEquals(0, peer.internalErrors());
         peer.leave();
     }

@@ -154,7 +154,7 @@ final class HostilePeer {
         channel.releaseInbound();
         long left = allocator.metric().usedHeapMemory() + allocator.metric().usedDirectMemory();
         if (left != 0) {
-            throw new AssertionError("buffers are left: " + left);
+            throw new AssertionError("buffers were leaked: " + left);
         }
     }
 

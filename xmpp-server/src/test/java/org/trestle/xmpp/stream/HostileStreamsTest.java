@@ -68,7 +68,7 @@ final class HostileStreamsTest {
         begin(Kind.CLIENT);
         peer.send("<message><body>");
         for (int i = 0; peer.received().isEmpty(); i++) {
-            assertTrue(i < KNOWN.maxBytes(), "no end");
+            assertTrue(i < KNOWN.maxBytes(), "the stream was not closed");
             peer.send("xxxxxxxxxxxxxxxx");
         }
         assertPolicy(KNOWN, "bytes in one first-level element");
@@ -109,7 +109,7 @@ final class HostileStreamsTest {
     }
 
     @Test
-    void whiteSpaceWithoutEndIsNotKept() {
+    void endlessWhiteSpaceIsNotBuffered() {
         begin(Kind.CLIENT);
         peer.send(" ".repeat(4 * KNOWN.maxBytes()));
         assertTrue(peer.isOpen());

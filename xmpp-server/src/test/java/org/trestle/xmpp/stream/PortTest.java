@@ -266,7 +266,7 @@ final class PortTest {
                 awaitArrivals(2);
                 try (WireClient three = connect()) {
                     three.send(WireClient.OPEN).until("</stream:features>");
-                    assertEquals("", idle.rest(), "the idle connection has made room");
+                    assertEquals("", idle.rest(), "the idle connection was displaced");
                     try (WireClient four = connect()) {
                         assertTrue(four.rest().contains("<resource-constraint"), "handshakes in progress are kept");
                     }
@@ -384,7 +384,7 @@ final class PortTest {
     }
 
     @Test
-    void componentsComeWithAndWithoutTls() throws Exception {
+    void componentsConnectWithAndWithoutTls() throws Exception {
         String open = "<stream:stream xmlns='jabber:component:accept'"
                 + " xmlns:stream='http://etherx.jabber.org/streams' to='bridge.example.com'>";
         components = await(ComponentListener.open(

@@ -166,7 +166,7 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void withoutAuthoritiesNoCertificateIsAskedFor(Provider provider) throws Exception {
+    void withoutACaNoCertificateIsRequested(Provider provider) throws Exception {
         try (WireClient client = client(provider, List.of()).with(CLIENT)) {
             client.startTls();
             client.login("juliet", "balcony");
@@ -195,7 +195,7 @@ final class TlsTest {
 
     @ParameterizedTest
     @MethodSource("providers")
-    void withoutANameInTheHandshakeTheHeaderBeforeItCounts(Provider provider) throws Exception {
+    void withoutSniTheStreamHeaderSelectsTheCertificate(Provider provider) throws Exception {
         for (String second : List.of("bücher.example", "example.com")) {
             try (WireClient client = client(provider, List.of()).withServerName("localhost")) {
                 client.send(WireClient.OPEN.replace("example.com", "bücher.example"))

@@ -28,7 +28,7 @@ final class TokenizerFootprint {
             footprint.add(tokenizer.get(handler));
             return footprint.count();
         } catch (ReflectiveOperationException otherName) {
-            throw new IllegalStateException("the stream's tokenizer has another name now", otherName);
+            throw new IllegalStateException("the stream's tokenizer field has been renamed", otherName);
         }
     }
 

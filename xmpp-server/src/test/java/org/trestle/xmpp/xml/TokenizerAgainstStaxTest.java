@@ -70,7 +70,7 @@ final class TokenizerAgainstStaxTest {
     }
 
     @Test
-    void givesTheSameTokensHoweverTheBytesAreCut() {
+    void givesTheSameTokensHoweverTheBytesAreSplit() {
         for (int seed = 0; seed < DOCUMENTS; seed++) {
             byte[] bytes = damagedDocument(seed).getBytes(StandardCharsets.UTF_8);
             SplittableRandom random = new SplittableRandom(seed);

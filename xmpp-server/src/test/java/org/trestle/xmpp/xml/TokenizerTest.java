@@ -34,7 +34,7 @@ final class TokenizerTest {
     }
 
     @Test
-    void cutsAStreamIntoItsParts() {
+    void splitsAStreamIntoTokens() {
         String text = "<?xml version='1.0'?>" + HEADER
                 + " \n<message to='a@b' type=\"chat\"><body>hi &amp; bye</body></message>"
                 + "<presence/></stream:stream>";
@@ -79,7 +79,7 @@ final class TokenizerTest {
                 "<message a='1' a='2'/>",
                 "<message a='<'/>"
             })
-    void givesTheSameTokensHoweverTheBytesAreCut(String rest) {
+    void givesTheSameTokensHoweverTheBytesAreSplit(String rest) {
         for (String text : List.of(HEADER + rest + "<presence/></stream:stream>", rest + HEADER + "<presence/>")) {
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
             List<String> whole = described(List.of(bytes), LIMITS);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class XmlBytesTest {
     /** The lengths make each part end before, at and after the end of the internal array. */
     @Test
-    void partsOfAnyLengthComeOutAsTheTreeWouldWriteThem() {
+    void partsOfAnyLengthAreSerializedLikeATree() {
         for (String last : List.of("", "'<&\n", "é", "😀")) {
             for (int length = 0; length < 4200; length++) {
                 String value = "v".repeat(length) + last;

@@ -14,7 +14,7 @@ final class TurnBenchTest {
     private static final Path DOCS = Path.of("..", "docs", "bench");
 
     @Test
-    void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(@TempDir Path directory) throws Exception {
+    void publishedTableAndChartMatchTheRawResults(@TempDir Path directory) throws Exception {
         Results results = BenchmarkRunner.read(DOCS, "turn");
         TurnBench.write(directory, results);
         for (String file : new String[] {"turn.md", "turn.svg", "turn.tsv"}) {

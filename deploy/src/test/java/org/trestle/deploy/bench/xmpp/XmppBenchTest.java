@@ -16,7 +16,7 @@ final class XmppBenchTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"rooms", "resumable"})
-    void tableAndPictureInTheDocumentationAreMadeOfTheFiguresBesideThem(String name, @TempDir Path directory)
+    void publishedTableAndChartMatchTheRawResults(String name, @TempDir Path directory)
             throws Exception {
         Results results = BenchmarkRunner.read(DOCS, name);
         XmppBench.write(directory, name, results);

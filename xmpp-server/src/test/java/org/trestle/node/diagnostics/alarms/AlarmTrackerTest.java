@@ -80,7 +80,7 @@ final class AlarmTrackerTest implements Timers {
         TransportAddress client = TransportAddress.of(new InetSocketAddress("192.0.2.7", 4000));
         FiveTuple tuple = new FiveTuple(client, client, Transport.UDP);
         journal.refused(tuple, "eve", RelayRefusal.UNKNOWN_USER, "");
-        assertEquals("[]", types(source), "whoever guesses is no trouble of ours");
+        assertEquals("[]", types(source), "guessing a user name raises no alarm");
         journal.refused(tuple, "bridge", RelayRefusal.WRONG_PASSWORD, "");
         assertEquals("[turnCredentialsRefused authenticationFailure]", types(source));
         now = now.plus(Duration.ofMinutes(11));
@@ -150,9 +150,9 @@ final class AlarmTrackerTest implements Timers {
         BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         journal.ofComponents().refused(peer, "cb2.example.com", "unknown-callbridge", "there is none of this name");
-        assertEquals("[]", types(source), "nobody has heard of it");
+        assertEquals("[]", types(source), "an unknown call bridge raises no alarm at first");
         journal.refused(peer, "cb1.example.com", "tls-required", "the client does not start TLS first");
-        assertEquals("[]", types(source), "a client may call itself anything");
+        assertEquals("[]", types(source), "a client can claim any name");
         journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
         assertEquals("[xmppRegistrationFailure authenticationFailure]", types(source));
         assertTrue(source.now().get(0).description().endsWith("at 192.0.2.7 cannot connect: it used another secret"));
@@ -175,7 +175,7 @@ final class AlarmTrackerTest implements Timers {
         now = now.plusSeconds(1);
         directory.attach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
         directory.detach("cb1.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("[]", types(source), "it got in meanwhile");
+        assertEquals("[]", types(source), "the call bridge has connected since");
 
         now = now.plusSeconds(1);
         journal.ofComponents().refused(peer, "cb1.example.com", "wrong-secret", "it used another secret");
@@ -183,7 +183,7 @@ final class AlarmTrackerTest implements Timers {
         now = now.plusSeconds(1);
         callBridges.del("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("[]", types(source), "nobody has tried the new one");
+        assertEquals("[]", types(source), "the new secret has not been tried");
     }
 
     @Test
@@ -194,7 +194,7 @@ final class AlarmTrackerTest implements Timers {
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
         InetSocketAddress peer = new InetSocketAddress("192.0.2.7", 4000);
         for (int i = 0; i < 3; i++) {
-            assertEquals("[]", types(source), "who tries once is no call bridge");
+            assertEquals("[]", types(source), "a few attempts raise no alarm");
             now = now.plusSeconds(10);
             journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
             journal.ofComponents().refused(peer, "cb4.example.com", "no-call-bridge", "no call bridge is named cb4");
@@ -208,10 +208,10 @@ final class AlarmTrackerTest implements Timers {
                 source.now().stream().map(Alarm::about).sorted().toList());
 
         callBridges.add("cb4").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals(2, source.now().size(), "it is known now");
+        assertEquals(2, source.now().size(), "the call bridge has been added");
         now = now.plusSeconds(1);
         directory.attach("cb4.example.com", "one").toCompletableFuture().get(10, TimeUnit.SECONDS);
-        assertEquals("[]", types(source), "that may have been any of them");
+        assertEquals("[]", types(source), "the connected call bridge may be any of the unknown ones");
         now = now.plusSeconds(1);
         journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
         assertEquals("[xmppComponentRefused authenticationFailure]", types(source));
@@ -220,7 +220,7 @@ final class AlarmTrackerTest implements Timers {
         for (String expected : List.of("[]", "[]", "[xmppComponentRefused authenticationFailure]")) {
             now = now.plusSeconds(10);
             journal.ofComponents().refused(peer, null, "tls-required", "it came without TLS");
-            assertEquals(expected, types(source), "what was long ago does not count");
+            assertEquals(expected, types(source), "old refusals are ignored");
         }
     }
 

@@ -35,7 +35,7 @@ final class ClockCheckTest {
     }
 
     @Test
-    void aClockThatIsOffIsNamed() {
+    void clockSkewIsReported() {
         assertEquals(Map.of(), seen(NOW.plusSeconds(2)));
         Finding behind = only("node2", seen(NOW.minusSeconds(94)));
         assertTrue(
@@ -48,7 +48,7 @@ final class ClockCheckTest {
     }
 
     @Test
-    void whoDiffersFromAllOthersIsOffItself() {
+    void aNodeThatDiffersFromAllOthersHasTheWrongClock() {
         Finding own = only("node1", seen(NOW.minusSeconds(300), NOW.minusSeconds(301)));
         assertTrue(
                 own.description()

@@ -17,7 +17,7 @@ final class DataDirectoryCheckTest {
     Path data;
 
     @BeforeEach
-    void ofAnotherUserThanRoot() throws IOException {
+    void directoryOwnedByAUserOtherThanRoot() throws IOException {
         if (Files.getOwner(data).getName().equals("root")) {
             Files.setOwner(
                     data, data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
@@ -33,7 +33,7 @@ final class DataDirectoryCheckTest {
     }
 
     @Test
-    void whatIsClosedToItsOwnerIsNotHidden() throws IOException {
+    void filesThatTheOwnerCannotAccessAreReported() throws IOException {
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("---------"));
         assertNull(DataDirectoryCheck.hiddenBy(data, false));
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));

@@ -59,7 +59,7 @@ final class JournalRecorderTest {
     }
 
     @Test
-    void whoChangesTheNodeHasMoved() {
+    void aCallBridgeThatChangesItsNodeIsRecordedAsMoved() {
         connects(ONE, 5);
         leaves(Cause.CLOSED, null);
         connects(TWO, 9);
@@ -71,7 +71,7 @@ final class JournalRecorderTest {
     }
 
     @Test
-    void whoLosesItsNodeIsMissedUntilItIsBack() {
+    void aCallBridgeThatLosesItsNodeIsAbsentUntilItReconnects() {
         connects(ONE, 5);
         leaves(Cause.NODE_LOST, null);
         connects(ONE, 9);

@@ -52,14 +52,14 @@ final class TimelineTest {
             Collections.shuffle(seen, new Random(i));
             JournalStore each = new JournalStore();
             seen.forEach(each::add);
-            assertFalse(each.add(each.rows()), "what is known is no news");
+            assertFalse(each.add(each.rows()), "adding known rows changes nothing");
             expected = expected == null ? each.all() : expected;
             assertEquals(expected, each.all());
         }
     }
 
     @Test
-    void aKilledLeaderEndsItsTermWhenItWasLastHeard() {
+    void aKilledLeadersTermEndsAtItsLastContact() {
         book.add(term(7, ONE, -60, null));
         book.add(term(8, TWO, 0, 143));
         book.add(end(ONE, 5, -143, NodeDownReason.SILENT));
@@ -82,11 +82,11 @@ final class TimelineTest {
         assertEquals(EndReason.LATE, first().why());
         book.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
         assertEquals(EndReason.HANDED_OVER, first().why());
-        assertEquals(Duration.ofMillis(31), first().gap(), "who gave it away knows for how long nobody led");
+        assertEquals(Duration.ofMillis(31), first().gap(), "the former leader knows the leaderless gap");
     }
 
     @Test
-    void afterAPowerFailureTheLastSignOfLifeTells() {
+    void afterAPowerFailureTheLastActivityGivesTheTime() {
         book.add(term(7, ONE, -60, null));
         book.add(term(8, TWO, 900, null));
         book.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
@@ -95,14 +95,14 @@ final class TimelineTest {
     }
 
     @Test
-    void aDeadNodeThatIsRemovedLaterWasKilledAllTheSame() {
+    void aDeadNodeThatIsRemovedLaterIsStillReportedAsKilled() {
         book.add(end(ONE, 5, 0, NodeDownReason.KILLED));
         book.add(end(ONE, 5, 90_000, NodeDownReason.REMOVED));
         assertEquals(List.of(end(ONE, 5, 0, NodeDownReason.KILLED)), book.all());
     }
 
     @Test
-    void aNodeThatWasAwayForAMomentIsKilledOnce() {
+    void aBriefOutageIsReportedAsOneKill() {
         book.add(term(7, ONE, -60, null));
         book.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
         book.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
@@ -116,7 +116,7 @@ final class TimelineTest {
     }
 
     @Test
-    void theOldestIsForgotten() {
+    void theOldestEntryIsEvicted() {
         for (int i = 1; i <= 3 * JournalStore.MAX_ENTRIES; i++) {
             book.add(term(i, ONE, i, null));
         }

@@ -62,7 +62,7 @@ final class ActivityMonitorTest {
     }
 
     @Test
-    void ratesAreThoseOfAllNodesAndOfOneHour() {
+    void ratesCoverAllNodesAndOneHour() {
         hour(first, 10);
         hour(second, 20);
         List<ActivitySample> rates = first.watch
@@ -83,7 +83,7 @@ final class ActivityMonitorTest {
     }
 
     @Test
-    void aSilentNodeIsShownAsItWasWithTheTime() {
+    void anUnresponsiveNodeIsShownWithItsLastStateAndTime() {
         second.registry.gauge("xmpp.sessions", 12);
         assertEquals(12, load(1).load().sessions());
         assertTrue(load(1).answers());

@@ -10,7 +10,7 @@ final class RoundTripTimesTest {
     private final RoundTripTimes delays = new RoundTripTimes();
 
     @Test
-    void theQuickestOfTheLastAnswersCounts() {
+    void usesTheMinimumOfRecentSamples() {
         assertNull(delays.to("node2"));
         delays.add("node2", Duration.ofMillis(9));
         delays.add("node2", Duration.ofMillis(3));

@@ -67,20 +67,20 @@ final class PortProbeTest {
     }
 
     @Test
-    void aPortIsShutWhenNobodyGetsThrough() {
+    void aPortIsBlockedWhenNoNodeCanConnect() {
         assertEquals(List.of(), seen());
         two.add("10.61.7.1:5222");
-        assertEquals(List.of(), seen(), "the third node does");
+        assertEquals(List.of(), seen(), "the third node can still connect");
         three.add("10.61.7.1:5222");
         Finding finding = seen().get(0);
         assertEquals("no other node can reach port 5222 of node1: no answer", finding.description());
         assertEquals(Set.of(ServerFunction.LOGINS), finding.stops());
         open.put(ONE, false);
-        assertEquals(List.of(), seen(), "XMPP is switched off there");
+        assertEquals(List.of(), seen(), "XMPP is disabled on that node");
     }
 
     @Test
-    void anotherNodeThatIsShutStopsNobodyHere() {
+    void aBlockedPortOnAnotherNodeDoesNotStopThisOne() {
         one.add("10.61.7.3:5222");
         two.add("10.61.7.3:5222");
         Finding finding = seen().get(0);
@@ -89,7 +89,7 @@ final class PortProbeTest {
     }
 
     @Test
-    void callBridgesThatAreConnectedGetThrough() {
+    void connectedCallBridgesProveThatThePortIsReachable() {
         two.add("10.61.7.1:5223");
         three.add("10.61.7.1:5223");
         assertEquals(Set.of(ServerFunction.BRIDGES), seen().get(0).stops());
@@ -98,17 +98,17 @@ final class PortProbeTest {
     }
 
     @Test
-    void peopleMayComeByTheSharedPortAlone() {
+    void theSharedPortAloneSufficesForLogins() {
         two.addAll(Set.of("10.61.7.1:5222", "10.61.7.1:5223"));
         three.addAll(two);
         shared.put(ONE, 443);
-        assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops(), "nobody has tried it");
+        assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops(), "the shared port has not been probed");
         shared.put(TWO, 443);
         assertEquals(Set.of(), seen().get(0).stops());
         assertEquals(
                 "no other node can reach port 5222 of node1: no answer; users can connect through the shared port of node1",
                 seen().get(0).description());
-        assertEquals(Set.of(ServerFunction.BRIDGES), seen().get(1).stops(), "it is not for call bridges");
+        assertEquals(Set.of(ServerFunction.BRIDGES), seen().get(1).stops(), "the shared port does not serve call bridges");
         two.add("10.61.7.1:443");
         assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops());
     }

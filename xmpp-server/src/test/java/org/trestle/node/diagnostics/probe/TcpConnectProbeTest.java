@@ -17,7 +17,7 @@ final class TcpConnectProbeTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
     @Test
-    void whatIsInTheWayIsTold() throws IOException {
+    void reportsWhyAConnectionFails() throws IOException {
         InetSocketAddress closed;
         try (ServerSocket gone = new ServerSocket(0, 1, HERE)) {
             closed = (InetSocketAddress) gone.getLocalSocketAddress();

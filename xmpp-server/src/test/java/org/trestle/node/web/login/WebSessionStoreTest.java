@@ -31,7 +31,7 @@ final class WebSessionStoreTest {
     void sessionIsValidAndEndsOnAllNodes() throws Exception {
         String token = begin(ADMIN);
         assertEquals(new WebSessionStore.Session(ADMIN, "1", now.plus(WebSessionStore.LIFETIME)), two.find(token));
-        assertNull(tables.get(WebSessionStore.TABLE, token), "who reads the state learns no token");
+        assertNull(tables.get(WebSessionStore.TABLE, token), "the replicated state does not reveal the token");
         two.end(token).toCompletableFuture().get(20, TimeUnit.SECONDS);
         assertNull(one.find(token));
         assertNull(two.find(token));
@@ -57,7 +57,7 @@ final class WebSessionStoreTest {
         }
         assertNull(one.find(first));
         assertNotNull(one.find(second));
-        assertNotNull(one.find(other), "nobody ends those of others");
+        assertNotNull(one.find(other), "the sessions of other accounts are kept");
 
         for (int i = WebSessionStore.MAX_SESSIONS_PER_ACCOUNT + 1; i <= WebSessionStore.MAX_SESSIONS; i++) {
             begin("user" + i + "@example.com");
@@ -69,6 +69,6 @@ final class WebSessionStoreTest {
 
         now = now.plus(WebSessionStore.LIFETIME);
         begin(ADMIN);
-        assertEquals(1, tables.rows(WebSessionStore.TABLE).size(), "those that are over go");
+        assertEquals(1, tables.rows(WebSessionStore.TABLE).size(), "expired sessions are deleted");
     }
 }

@@ -38,7 +38,7 @@ final class HostMetaTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"ws://example.com/ws", "https://example.com/ws", "/ws", "wss:ws"})
-    void onlySecurePlacesAreLegal(String address) {
+    void onlySecureUrlsAreAllowed(String address) {
         assertThrows(IllegalArgumentException.class, () -> new Link(Relation.WEBSOCKET, URI.create(address)));
     }
 }

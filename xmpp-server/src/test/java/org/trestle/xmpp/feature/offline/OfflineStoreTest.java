@@ -66,7 +66,7 @@ final class OfflineStoreTest {
     }
 
     @Test
-    void aServerThatIsFullIsNotTheReceiversFault() {
+    void fullStorageIsNotAttributedToTheRecipient() {
         OfflineStore store = store(100 * SIZE, 2 * SIZE, 100 * SIZE);
         kept(add(store, "bob", 1));
         assertInstanceOf(StateFullException.class, refusal(add(store, "carol", 1)));

@@ -70,7 +70,7 @@ final class RosterImportTest {
 
     /** Two accounts exceed the limit only together. Leaving out the first makes room for the second. */
     @Test
-    void oneThatIsLeftOutMakesRoom() {
+    void aSkippedAccountLeavesRoomForOthers() {
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         for (int i = 0; i < 1_000; i++) {
             pair(wanted, ALICE, BareJid.of("a" + i + "@example.com"));

@@ -127,7 +127,7 @@ final class SubscriptionTransitionsTest {
     }
 
     @Test
-    void aRequestIsNoItemUntilItIsAnswered() {
+    void aPendingRequestIsNotARosterItem() {
         Contact asking = SubscriptionTransitions.inbound(Contact.unknown(JULIET), Type.SUBSCRIBE, HELLO)
                 .contact();
         assertFalse(asking.listed());
@@ -160,7 +160,7 @@ final class SubscriptionTransitionsTest {
 
     @ParameterizedTest
     @CsvSource({"NONE", "NONE_PENDING_OUT", "TO"})
-    void anApprovalCanBeTakenBackBeforeItWasAskedFor(SubscriptionState state) {
+    void aPreApprovalCanBeCancelled(SubscriptionState state) {
         Contact approved = SubscriptionTransitions.outbound(contact(state), Type.SUBSCRIBED)
                 .contact();
         assertTrue(approved.approved());

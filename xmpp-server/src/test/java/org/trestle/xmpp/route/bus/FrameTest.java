@@ -62,7 +62,7 @@ final class FrameTest {
     }
 
     @Test
-    void everyKindAndTypeOfStanzaArrivesAsItWas() {
+    void everyKindAndTypeOfStanzaSurvivesARoundTrip() {
         Payload body = Payload.of("<body  a='1'>x &amp;\n</body>".getBytes(StandardCharsets.UTF_8));
         for (Message.Type type : Message.Type.values()) {
             Message message = new Message(type, TO, FROM, null, "de", body);
@@ -92,7 +92,7 @@ final class FrameTest {
     }
 
     @Test
-    void theOtherFramesArriveAsTheyWere() {
+    void otherFramesSurviveARoundTrip() {
         ByteBuf flow = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.FlowControl(true, TO, "h"));
         ByteBuf seen = FrameCodec.encode(
                 ByteBufAllocator.DEFAULT, new Frame.PresenceSeen(false, new PresenceOrigin(TO, "s"), FROM));

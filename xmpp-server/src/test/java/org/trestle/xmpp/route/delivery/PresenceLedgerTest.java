@@ -42,7 +42,7 @@ final class PresenceLedgerTest {
     }
 
     @Test
-    void anAudienceThatLeftIsForgottenEverywhere() {
+    void aRecipientThatLeftIsRemovedEverywhere() {
         ledger.add(ALICE, BOB, Priority.ACCOUNT);
         ledger.add(CAROL, BOB, Priority.ACCOUNT);
         ledger.add(CAROL, DAVE, Priority.ACCOUNT);
@@ -52,7 +52,7 @@ final class PresenceLedgerTest {
     }
 
     @Test
-    void anAudienceRemembersABoundedNumber() {
+    void sendersPerRecipientAreBounded() {
         assertTrue(ledger.add(ALICE, BOB, Priority.ACCOUNT));
         assertTrue(ledger.add(CAROL, BOB, Priority.ACCOUNT));
         assertFalse(ledger.add(new PresenceOrigin(Jid.of("eve@trestle.test/e"), ""), BOB, Priority.ACCOUNT));

@@ -22,14 +22,14 @@ final class OutputBatcherTest {
     }
 
     @Test
-    void anAnswerGoesOutAtOnce() {
+    void aResponseIsFlushedImmediately() {
         output.xml("<a/>");
         output.flushBatch();
         assertEquals(1, sent());
     }
 
     @Test
-    void allOfOneTurnGoesOutTogether() {
+    void outputOfOneIterationIsFlushedTogether() {
         output.xml("<a/>");
         output.xml("<b/>");
         assertEquals(0, sent());

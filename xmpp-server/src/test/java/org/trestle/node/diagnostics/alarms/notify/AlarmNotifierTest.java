@@ -150,7 +150,7 @@ final class AlarmNotifierTest {
         }
         nodes.forEach(AlarmNotifier::begin);
         timers.advance(Duration.ofSeconds(20));
-        assertEquals(List.of(), received, "it may be over soon");
+        assertEquals(List.of(), received, "the alarm may be cleared soon");
         timers.advance(Duration.ofSeconds(60));
         assertEquals(List.of("BEGAN xmpp3 by xmpp1"), received);
         wrong.clear();

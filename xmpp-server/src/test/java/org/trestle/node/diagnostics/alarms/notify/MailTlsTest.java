@@ -59,7 +59,7 @@ final class MailTlsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TLS", "STARTTLS"})
-    void theCertificateHasToBeRight(Security security) throws Exception {
+    void theServerCertificateIsVerified(Security security) throws Exception {
         try (MailServer server = server(security, new TestCa.CertificateSpec("CN=mail", "localhost"))) {
             assertEquals("250 queued as 4F1", send(server, security, bundle));
             assertTrue(server.lines.contains("RCPT TO:<ops@example.com>"), server.lines::toString);
@@ -91,7 +91,7 @@ final class MailTlsTest {
     }
 
     @Test
-    void theOtherKindOfTlsIsNamed() throws Exception {
+    void aWrongTlsModeIsReported() throws Exception {
         TestCa.CertificateSpec right = new TestCa.CertificateSpec("CN=mail", "localhost");
         try (MailServer server = server(Security.STARTTLS, right)) {
             String words = refusal(server, Security.TLS, bundle);
@@ -106,7 +106,7 @@ final class MailTlsTest {
     }
 
     @Test
-    void aFileThatCannotBeUsedIsNamed() throws Exception {
+    void anUnusableFileIsReported() throws Exception {
         try (MailServer server = server(Security.TLS, new TestCa.CertificateSpec("CN=mail", "localhost"))) {
             assertTrue(refusal(server, Security.TLS, password).startsWith(password + " contains no PEM certificates"));
             Files.delete(password);

@@ -175,7 +175,7 @@ final class BoshTransportTest {
         waits.breaks();
         assertEquals(EMPTY, waits.answer());
         sendToClient("meanwhile");
-        assertEquals(EMPTY, request(rid, "", "").answer(), "the same request has the same answer");
+        assertEquals(EMPTY, request(rid, "", "").answer(), "a repeated request gets the same response");
         assertTrue(next("", "").answer().contains("<body>meanwhile</body>"));
     }
 
@@ -206,7 +206,7 @@ final class BoshTransportTest {
         assertTrue(next("", "").waits());
         wait(61);
         wait(61);
-        assertEquals(LOST, next("", "").answer(), "the usual time counts again");
+        assertEquals(LOST, next("", "").answer(), "the default timeout applies again");
     }
 
     @Test
