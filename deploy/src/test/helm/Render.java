@@ -3,7 +3,7 @@ import com.marcnuri.helm.LintResult;
 import com.marcnuri.helm.TemplateCommand;
 import java.nio.file.Path;
 
-/** {@code java -cp target/helm/* Render.java CHART KEY=VALUE...}: what Helm makes of a chart, after it had nothing to warn of. */
+/** Lints and renders a chart with Helm. Usage: {@code java -cp target/helm/* Render.java CHART KEY=VALUE...} */
 final class Render {
     public static void main(String[] arguments) {
         Helm helm = new Helm(Path.of(arguments[0]));

@@ -161,7 +161,7 @@ final class LivenessTest {
         watched.cluster.timers().advance(Duration.ofMillis(50));
         assertEquals(List.of("first"), watched.at(leader).received());
 
-        // Declare the node lost without its knowledge, like a leader that cannot hear it. The node keeps sending.
+        // Declare the node lost without its knowledge, like a leader that cannot reach it. The node keeps sending.
         watched.cluster.await(watched.at(leader)
                 .node()
                 .nodes()

@@ -221,7 +221,7 @@ public abstract class EngineConformance {
             away.restart();
             LogCluster.submit(away, "again-", 1);
             assertEquals(42, nodes.agree());
-            for (int i = 0; i < 4; i++) { // it hears the other follower but not the leader, so it starts a pre-vote
+            for (int i = 0; i < 4; i++) { // it reaches the other follower but not the leader, so it starts a pre-vote
                 nodes.hub.silence(leader.id, away.id);
                 nodes.pause(Duration.ofMillis(700));
                 nodes.hub.heal();

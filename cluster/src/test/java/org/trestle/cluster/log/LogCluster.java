@@ -56,7 +56,7 @@ public final class LogCluster implements AutoCloseable {
             return java.util.Objects.requireNonNull(tally, "not running");
         }
 
-        /** Submits {@code word} if this node runs at this moment. */
+        /** Submits {@code word} as a command, or fails if this node is not running. */
         public CompletionStage<byte[]> logOrNothing(String word) {
             ReplicatedLog current = log;
             return current == null

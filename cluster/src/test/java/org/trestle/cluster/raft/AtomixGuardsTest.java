@@ -174,7 +174,7 @@ final class AtomixGuardsTest {
         }
     }
 
-    /** The leader will declare the follower lost, so it must not keep serving just because it hears the leader. */
+    /** The leader will declare the follower lost, so messages from the leader must not keep it serving. */
     @Test
     void aFollowerThatCannotSendLosesQuorumContact() {
         try (LogCluster nodes = nodes(10).form(3)) {
@@ -227,7 +227,7 @@ final class AtomixGuardsTest {
     }
 
     /**
-     * A new leader confirms quorum contact for a member only from when it last heard that member, not from its
+     * A new leader confirms quorum contact for a member only as of that member's last message, not as of its own
      * election.
      */
     @Test

@@ -154,7 +154,10 @@ final class AccountMechanismsTest extends MechanismsHarness {
         assertInstanceOf(Success.class, step(start("PLAIN", LOOPBACK), "\0alice\0Pa,ss=wörd 1"));
     }
 
-    /** A raised 2, micro, a half, an ellipsis, a trademark, full-width letters, an odd blank, and an emoji with its selector. */
+    /**
+     * A superscript 2, a micro sign, a fraction, an ellipsis, a trademark sign, full-width letters, an unusual space,
+     * and an emoji with its variation selector.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -32,7 +32,7 @@ import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 
-/** Tests what the peer and the operator are told when a login fails. */
+/** Tests what is reported to the peer and to the operator when a login fails. */
 final class LoginRefusalsTest extends MechanismsHarness {
     @ParameterizedTest
     @CsvSource(
@@ -199,7 +199,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
         return List.of(challenge, told(last));
     }
 
-    /** The text with everything random taken out. */
+    /** Returns the text without its random parts. */
     private static String shape(String text) {
         return text.replaceAll("r=[^,]{38},", "r=NONCE,").replaceAll("s=[A-Za-z0-9+/]{22}==", "s=SALT");
     }

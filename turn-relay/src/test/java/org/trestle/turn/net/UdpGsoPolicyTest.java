@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 final class UdpGsoPolicyTest {
     private final UdpGsoPolicy limit = new UdpGsoPolicy(true);
 
-    /** Kernels before 6.14 say EINVAL, later ones EMSGSIZE. */
+    /** Kernels before 6.14 report EINVAL, later ones EMSGSIZE. */
     @Test
     void oversizedSegmentsDoNotDisableSmallerOnes() {
         for (int error : new int[] {DatagramSyscalls.EINVAL, DatagramSyscalls.EMSGSIZE}) {

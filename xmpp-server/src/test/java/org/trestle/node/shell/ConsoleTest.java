@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client program as a process of its own against the server side. */
+/** Tests the console client, running as a separate process, against the console server. */
 final class ConsoleTest {
-    /** The programs have nothing but the jar that they are in. */
+    /** The console programs have only their own jar on the class path. */
     private static final String OWN_CLASSES = Path.of(URI.create(ConsoleClient.class
                     .getProtectionDomain()
                     .getCodeSource()
@@ -74,7 +74,7 @@ final class ConsoleTest {
         }
     }
 
-    /** More than a piece, and more than the node would take at once. */
+    /** The file is larger than one chunk, and larger than the node accepts in one message. */
     @Test
     void clientWritesFilesAndReadsBigOnes() throws Exception {
         byte[] some = new byte[100_000];
@@ -129,7 +129,7 @@ final class ConsoleTest {
         };
     }
 
-    /** C is what containers, cron and systemd have; its Java knows no letter beyond ASCII. */
+    /** Containers, cron and systemd use the C locale, in which Java supports only ASCII. */
     @ParameterizedTest
     @ValueSource(strings = {"C", "C.UTF-8"})
     void unicodeArgumentsArriveInEveryLocale(String locale) throws Exception {
@@ -185,7 +185,7 @@ final class ConsoleTest {
                 type(null, "xmpp", "--node").err());
     }
 
-    /** As the system does it for a process that was stopped: it takes what comes, and nobody looks at it. */
+    /** Simulates a stopped process: the kernel accepts connections, but the process never reads them. */
     @Test
     void reportsAnUnresponsiveNodeAndSendsItNoCommand() throws Exception {
         Files.writeString(directory.resolve("lock"), "4711");
@@ -196,7 +196,7 @@ final class ConsoleTest {
             long start = System.nanoTime();
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
             assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "the check times out instead of waiting forever");
-            for (int asked = 0; asked < 2; asked++) { // more than may wait to be taken
+            for (int asked = 0; asked < 2; asked++) { // more than the backlog holds
                 assertFalse(ResponsivenessProbe.responds(directory));
             }
             try (SocketChannel typed = frozen.accept()) {
@@ -205,7 +205,7 @@ final class ConsoleTest {
         }
     }
 
-    /** The limit is for a node that never says anything. */
+    /** The timeout applies only to a node that never responds. */
     @Test
     void waitsForCommandsThatTakeLong() throws Exception {
         try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> {
@@ -222,7 +222,7 @@ final class ConsoleTest {
     @Test
     void helpListsTheCommandsWithoutANode() throws Exception {
         String node = "--node=" + directory;
-        classes = System.getProperty("java.class.path"); // help finds the other jars beside its own
+        classes = System.getProperty("java.class.path"); // help looks for the other jars next to its own
         Run all = type(null, "trestle", node);
         assertEquals(0, all.exit());
         assertTrue(all.out().startsWith("trestle run"), all.out());

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a user hears who may not look into the data directory; root, whom tests often run as, may look everywhere. */
+/** Tests the errors for a user who cannot read the data directory. Tests often run as root, who can read everything. */
 final class NodeUnreachableTest {
     @TempDir
     Path directory;
@@ -23,7 +23,7 @@ final class NodeUnreachableTest {
                 NodeUnreachable.explainOtherOwner("turn", Path.of("/var/lib/trestle"), "root", false));
     }
 
-    /** What root starts leaves files that the node's own user may not write. */
+    /** A node started by root would create files that the node's own user cannot write. */
     @Test
     void aNodeIsStartedAsItsOwnUser() throws Exception {
         assertEquals("systemctl start trestle", StartCommand.packaged(true, "trestle", "root"));
@@ -33,7 +33,7 @@ final class NodeUnreachableTest {
         assertEquals("trestle run", StartCommand.of(directory));
     }
 
-    /** Kubernetes makes such volumes. */
+    /** Kubernetes creates such volumes. */
     @Test
     void rootIsNotSuggestedForADirectoryOwnedByRoot() {
         assertEquals("trestle run --config /etc/trestle/trestle.conf", StartCommand.packaged(false, "root", "trestle"));

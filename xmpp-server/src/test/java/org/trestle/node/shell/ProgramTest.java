@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The console's programs are started with the jar of this module alone, so that a command takes no longer than it has to. */
+/** The console programs start with only this module's jar on the class path, which keeps commands fast. */
 final class ProgramTest {
     @Test
     void aProgramNeedsOneJar() {
@@ -33,7 +33,7 @@ final class ProgramTest {
                 }
             }
         }
-        elsewhere.removeIf(each -> each.endsWith("org.jspecify.annotations.Nullable")); // annotations need not be there
+        elsewhere.removeIf(each -> each.endsWith("org.jspecify.annotations.Nullable")); // annotations are not needed at run time
         assertEquals(Set.of(), elsewhere);
     }
 }

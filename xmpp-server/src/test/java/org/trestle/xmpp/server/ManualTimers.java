@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.trestle.cluster.time.Timers;
 
-/** A clock that advances only when the test tells it to. */
+/** A clock that advances only when the test advances it. */
 final class ManualTimers implements Timers {
     private record Task(long due, Runnable run) {}
 

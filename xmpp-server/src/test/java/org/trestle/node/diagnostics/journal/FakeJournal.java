@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.sessions.TextRows;
 
-/** The journal of a night in which the second of three nodes led and was killed. */
+/** The journal of a night in which the second of three nodes was the leader and was killed. */
 public final class FakeJournal {
     private static final Instant KILLED = Instant.parse("2026-11-21T15:29:59.857Z");
     private static final String FIRST = "1f00000000000001";
@@ -34,7 +34,7 @@ public final class FakeJournal {
                 new EpochEntry(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
     }
 
-    /** A node that has it in its file. */
+    /** Returns the journal of a node whose file contains these entries. */
     public static Journal of(Path data, Cluster cluster, Timers timers) {
         try {
             Files.write(

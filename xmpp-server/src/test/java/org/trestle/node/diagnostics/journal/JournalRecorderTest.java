@@ -18,7 +18,7 @@ import org.trestle.cluster.api.Directory.Cause;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.sim.SimTimers;
 
-/** Call bridges that come and go, as the directory tells it. */
+/** Tests how call bridge connections and disconnections in the session directory are recorded. */
 final class JournalRecorderTest {
     private static final NodeId ONE = new NodeId("1f00000000000001");
     private static final NodeId TWO = new NodeId("2f00000000000002");
@@ -64,7 +64,7 @@ final class JournalRecorderTest {
         leaves(Cause.CLOSED, null);
         connects(TWO, 9);
         leaves(Cause.CLOSED, null);
-        connects(TWO, 12); // only its program was started again
+        connects(TWO, 12); // only the call bridge was restarted
         assertEquals(
                 List.of(new BridgeMove(BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp2", Duration.ofMillis(700))),
                 noted);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.node.diagnostics.journal.Timeline.TermSummary;
 
-/** What several nodes have seen of one night becomes one story. */
+/** Tests that the journal entries of several nodes are merged into one timeline. */
 final class TimelineTest {
     private static final Instant THEN = Instant.parse("2026-12-20T03:12:00Z");
     private static final String ONE = "1f00000000000001";
@@ -45,7 +45,7 @@ final class TimelineTest {
     @Test
     void theOrderInWhichNodesAnswerChangesNothing() {
         List<JournalEntry> seen = new ArrayList<>(FakeJournal.night());
-        seen.add(new TermEntry(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // by one that was cut off
+        seen.add(new TermEntry(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // recorded by an isolated node
         seen.add(new EpochEntry(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
         List<JournalEntry> expected = null;
         for (int i = 0; i < 20; i++) {
@@ -106,7 +106,7 @@ final class TimelineTest {
         book.add(term(7, ONE, -60, null));
         book.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
         book.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
-        book.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // by itself, when it is there again
+        book.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // recorded by the node itself after its restart
         book.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
         List<Timeline.Event> events =
                 new Timeline(book.all()).summaries(Instant.MIN, 9).get(0).events();

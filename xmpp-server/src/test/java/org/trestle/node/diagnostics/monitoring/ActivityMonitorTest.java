@@ -31,7 +31,7 @@ import org.trestle.node.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.settings.SharedSettings;
 
-/** Two nodes, of which one can fall silent. */
+/** Tests two nodes, of which one can stop responding. */
 final class ActivityMonitorTest {
     private static final NodeId ONE = new NodeId("1f00000000000001");
     private static final NodeId TWO = new NodeId("2f00000000000002");
@@ -120,7 +120,7 @@ final class ActivityMonitorTest {
         assertEquals("error Talk", lines.get(1).level() + " " + lines.get(1).source());
     }
 
-    /** A member of both, without what this test has no use for. */
+    /** A member of the two-node cluster. It implements only the methods that this test needs. */
     private final class Member implements Cluster {
         private final NodeId self;
         private final NodeRpc questions;

@@ -8,7 +8,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
 
-/** The watch of a node that has done something, at a time that stands still. */
+/** Provides the activity monitor of a node with some recorded activity and a stopped clock. */
 public final class FakeWatch implements Timers {
     Instant now = Instant.parse("2026-11-21T15:30:00Z");
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -18,7 +18,7 @@ public final class FakeWatch implements Timers {
         watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges, new LogBuffer());
     }
 
-    /** After an hour in which ten people have come, and one was refused. */
+    /** Returns a monitor after an hour with ten logins and one refusal. */
     public static ActivityMonitor of(Cluster cluster, BridgeLocations bridges) {
         FakeWatch node = new FakeWatch(cluster, bridges);
         node.count(0);
@@ -33,12 +33,12 @@ public final class FakeWatch implements Timers {
         return node.watch;
     }
 
-    /** Logs a line more. */
+    /** Adds a line to the log. */
     public static void log(ActivityMonitor watch, String message) {
         watch.logBuffer.add(new LogLine(Instant.parse("2026-11-21T15:30:30Z"), "info", "Test", message));
     }
 
-    /** So many logins, ten stanzas each, and a refusal for ten of them. */
+    /** Records this many logins, ten stanzas per login, and one refusal per ten logins. */
     void count(int logins) {
         stream("authenticated", logins);
         stream("stanza-received", 10 * logins);
@@ -63,7 +63,7 @@ public final class FakeWatch implements Timers {
         return now;
     }
 
-    /** Nothing happens by itself. */
+    /** Scheduled tasks never run. */
     @Override
     public Timer after(Duration delay, Runnable task) {
         return () -> {};

@@ -18,7 +18,7 @@ final class RoundTripTimesTest {
         assertEquals(Duration.ofMillis(3), delays.to("node2"));
         assertNull(delays.to("node3"));
         for (int i = 0; i < 10; i++) {
-            delays.add("node2", Duration.ofMillis(20)); // the way has become longer
+            delays.add("node2", Duration.ofMillis(20)); // the latency has increased
         }
         assertEquals(Duration.ofMillis(20), delays.to("node2"));
     }

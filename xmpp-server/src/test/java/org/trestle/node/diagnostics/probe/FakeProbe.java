@@ -5,11 +5,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** A probe to which every port opens, without a connection. */
+/** A fake probe that reports ports as open without connecting to them. */
 public final class FakeProbe {
     private FakeProbe() {}
 
-    /** @param certified whether the certificate of this host is for its name */
+    /** @param certified whether this host's certificate covers its name */
     public static BridgeProbe of(BridgeProbe.Parts parts, Predicate<String> certified) {
         return new BridgeProbe(
                 parts,
@@ -24,7 +24,7 @@ public final class FakeProbe {
                 () -> 0);
     }
 
-    /** @param shut the ports that take no connection, with what is in the way */
+    /** @param shut the ports that refuse connections, each with its error */
     public static PortProbe doors(PortProbe.Parts parts, Map<Integer, String> shut) {
         return new PortProbe(
                 parts,

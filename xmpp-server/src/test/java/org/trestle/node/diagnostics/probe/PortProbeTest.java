@@ -19,13 +19,13 @@ import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.TestMembers;
 import org.trestle.node.settings.DnsState;
 
-/** Three nodes, of which each tries the ports of the others. */
+/** Tests three nodes that probe each other's ports. */
 final class PortProbeTest {
     private static final NodeId ONE = new NodeId("1f00000000000001");
     private static final NodeId TWO = new NodeId("2f00000000000002");
     private static final NodeId THREE = new NodeId("3f00000000000003");
 
-    /** Where each node does not get through, as address:port. */
+    /** The endpoints that each node cannot reach, as address:port. */
     private final Set<String> one = new HashSet<>();
 
     private final Set<String> two = new HashSet<>();
