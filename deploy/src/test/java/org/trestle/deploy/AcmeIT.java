@@ -59,7 +59,8 @@ final class AcmeIT {
         for (NodeProcess node : cluster.nodes()) {
             Await.untilTrue(
                     Await.TIMEOUT,
-                    () -> node + " presents the issued certificate:\n" + cluster.node(1).tail(),
+                    () -> node + " presents the issued certificate:\n"
+                            + cluster.node(1).tail(),
                     () -> isTrusted(client, node, node.clientPort(), TestCluster.DOMAIN));
             assertTrue(isTrusted(client, node, web, TestCluster.DOMAIN), "the HTTPS port presents it too");
             assertFalse(isTrusted(client, node, node.clientPort(), "other.test"));

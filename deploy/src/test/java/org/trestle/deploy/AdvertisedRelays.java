@@ -90,14 +90,16 @@ final class AdvertisedRelays {
     /** Polls until the server advertises a TLS relay at this address. */
     Service awaitSecured(String host, int port) {
         AtomicReference<List<Service>> last = new AtomicReference<>(List.of());
-        return Await.until(Await.TIMEOUT, () -> "turns at " + host + ":" + port + " is advertised; found only " + last, () -> {
-            last.set(ask());
-            return last.get().stream()
-                    .filter(service ->
-                            service.type().equals("turns") && service.host().equals(host) && service.port() == port)
-                    .findFirst()
-                    .orElse(null);
-        });
+        return Await.until(
+                Await.TIMEOUT, () -> "turns at " + host + ":" + port + " is advertised; found only " + last, () -> {
+                    last.set(ask());
+                    return last.get().stream()
+                            .filter(service -> service.type().equals("turns")
+                                    && service.host().equals(host)
+                                    && service.port() == port)
+                            .findFirst()
+                            .orElse(null);
+                });
     }
 
     private List<Service> ask() {

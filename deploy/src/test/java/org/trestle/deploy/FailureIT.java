@@ -230,10 +230,11 @@ final class FailureIT {
         assertTrue(bridgeEnd.startsWith("system-shutdown"), bridgeEnd);
         assertTrue(bridgeEnd.contains("lost quorum"), "the error has an explanation: " + bridgeEnd);
         assertEquals("NO QUORUM", isolated.state());
-        String status = Await.until(Await.TIMEOUT, () -> "the status explains the state: " + cluster.status(isolated), () -> {
-            String now = cluster.status(isolated);
-            return now.contains("1 of 3 up; needs 1 more") ? now : null;
-        });
+        String status =
+                Await.until(Await.TIMEOUT, () -> "the status explains the state: " + cluster.status(isolated), () -> {
+                    String now = cluster.status(isolated);
+                    return now.contains("1 of 3 up; needs 1 more") ? now : null;
+                });
         assertEquals(3, TestCluster.peers(status).size(), status);
         assertFalse(status.contains("(Leader)"), status);
         Map<String, Double> metrics = MetricsChecks.of(isolated).metrics();

@@ -181,12 +181,15 @@ final class NginxIT {
     /** Waits for a message that is sent after this call. */
     private void assertMeetingContinues() {
         int count = output.size() + 1;
-        Await.untilTrue(Await.TIMEOUT, () -> "every participant has " + count + " messages; the log of nginx: " + nginx.log(), () -> {
-            assertEquals(List.of(), focus.faults(), "the focus");
-            assertEquals(List.of(), ann.faults(), "ann");
-            assertEquals(List.of(), bob.faults(), "bob");
-            return receivers().stream().allMatch(messages -> messages.size() >= count);
-        });
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> "every participant has " + count + " messages; the log of nginx: " + nginx.log(),
+                () -> {
+                    assertEquals(List.of(), focus.faults(), "the focus");
+                    assertEquals(List.of(), ann.faults(), "ann");
+                    assertEquals(List.of(), bob.faults(), "bob");
+                    return receivers().stream().allMatch(messages -> messages.size() >= count);
+                });
         for (List<String> messages : receivers()) {
             assertEquals(List.copyOf(output).subList(0, count), messages.subList(0, count));
         }

@@ -77,9 +77,12 @@ final class RestartIT {
             // The last node serves until its lease expires but cannot commit anything, so it does not acknowledge
             // Alice's message.
             alice.messageWithId("bob@trestle.test", "taken over");
-            assertTrue(PingManager.getInstanceFor(alice.connection()).pingMyServer(), "the node has received the message before the ping");
+            assertTrue(
+                    PingManager.getInstanceFor(alice.connection()).pingMyServer(),
+                    "the node has received the message before the ping");
             cluster.node(3).stop();
-            assertTrue(Files.exists(cluster.node(3).directory().resolve("cluster/held")), "the message is saved on disk");
+            assertTrue(
+                    Files.exists(cluster.node(3).directory().resolve("cluster/held")), "the message is saved on disk");
         }
         for (NodeProcess node : cluster.nodes()) {
             assertEquals(List.of(), openToOthers(node.directory()), "a node's files are readable only by their owner");

@@ -50,7 +50,9 @@ final class RestartTraffic implements AutoCloseable {
         }
         bridges.connect();
         Await.untilTrue(
-                Await.TIMEOUT, () -> "all clients are connected", () -> people.stream().allMatch(ChatTrafficClient::ready));
+                Await.TIMEOUT,
+                () -> "all clients are connected",
+                () -> people.stream().allMatch(ChatTrafficClient::ready));
         bridges.send(EVERY_MILLIS);
         timer.scheduleAtFixedRate(this::write, 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }

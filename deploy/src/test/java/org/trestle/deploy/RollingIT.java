@@ -59,7 +59,9 @@ final class RollingIT {
         }
         AdminSocket.Answer doctor = node.tryCommand("doctor");
         assertNotNull(doctor);
-        assertFalse(doctor.text().contains("port " + node.clientPort()), "no firewall problem is reported: " + doctor.text());
+        assertFalse(
+                doctor.text().contains("port " + node.clientPort()),
+                "no firewall problem is reported: " + doctor.text());
     }
 
     /** An existing allocation keeps the drain from completing during the check. */

@@ -152,7 +152,9 @@ final class SoakIT {
     /** Waits until all users have reconnected and received their pending messages. */
     private void settle() {
         Await.untilTrue(
-                Await.TIMEOUT, () -> "all nodes have recovered", () -> people.stream().allMatch(ChatTrafficClient::ready));
+                Await.TIMEOUT,
+                () -> "all nodes have recovered",
+                () -> people.stream().allMatch(ChatTrafficClient::ready));
         long end = System.nanoTime() + Await.TIMEOUT.toNanos() / 2;
         Await.untilTrue(
                 Await.TIMEOUT,

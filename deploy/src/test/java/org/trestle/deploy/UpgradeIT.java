@@ -75,7 +75,9 @@ final class UpgradeIT {
         }
         for (NodeProcess node : cluster.nodes()) {
             Set<String> now = readOnlyCommands(node);
-            assertTrue(now.containsAll(before), () -> "this release answers every command that the last release answered: " + before);
+            assertTrue(
+                    now.containsAll(before),
+                    () -> "this release answers every command that the last release answered: " + before);
             now.removeAll(before);
             now.removeIf(command -> command.endsWith(" follow")); // This command never exits.
             System.out.println(node + " answers the new commands: " + now);

@@ -19,7 +19,7 @@ final class SystemdNotifier {
 
     /**
      * Returns the exit code for an invalid configuration. It is 1, unless the unit asks for a distinct code in order
-     * not to restart in vain.
+     * to avoid useless restarts.
      */
     static int configurationExitCode() {
         return "1".equals(System.getenv("TRESTLE_EX_CONFIG")) ? EX_CONFIG : 1;

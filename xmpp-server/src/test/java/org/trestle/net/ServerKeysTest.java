@@ -33,7 +33,9 @@ final class ServerKeysTest {
         assertEquals("CN=example.net", shown(keys, null, "example.net"), "the stream header selects the certificate");
         assertEquals("CN=example.com", shown(keys, null, "example.org"));
         assertEquals(
-                "CN=example.com", shown(keys, "example.org", "example.net"), "the server name in the handshake takes precedence");
+                "CN=example.com",
+                shown(keys, "example.org", "example.net"),
+                "the server name in the handshake takes precedence");
         keys.replace(identity("example.com"), Map.of("bücher.example", identity("xn--bcher-kva.example")));
         assertEquals("CN=xn--bcher-kva.example", shown(keys, "XN--bcher-kva.Example"));
         assertEquals("CN=xn--bcher-kva.example", shown(keys, null, "bücher.example"));

@@ -142,7 +142,8 @@ final class DoctorTest {
     void aRecordIsMissing() throws Exception {
         node.zones.server("10.61.7.53", FakeZones.correctZone("_xmpp-component.*", ""));
         assertCause("_xmpp-component._tcp.example.com has no SRV record", BRIDGES);
-        assertTrue(runDoctor(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "the remedy shows the record to publish");
+        assertTrue(
+                runDoctor(1).contains("IN SRV  0 1 5223 xmpp2.example.com."), "the remedy shows the record to publish");
     }
 
     @Test

@@ -167,7 +167,9 @@ final class HostileWebClientsTest {
         assertTrue(node.state().enabled());
         HttpResponse<String> foreign =
                 server.get("/api/v2/xmpp/status", "Cookie", cookie, "Origin", "https://evil.example");
-        assertTrue(foreign.headers().firstValue("access-control-allow-origin").isEmpty(), "no other origin may read the response");
+        assertTrue(
+                foreign.headers().firstValue("access-control-allow-origin").isEmpty(),
+                "no other origin may read the response");
         assertEquals(
                 200,
                 server.post(COMMAND, "", "Cookie", cookie, "X-Trestle", "1").statusCode());

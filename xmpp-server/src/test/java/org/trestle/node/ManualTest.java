@@ -35,9 +35,7 @@ final class ManualTest {
                 .toList();
         assertEquals(List.of(), missing);
         assertTrue(all.contains("\\fBtrestle.listen.ssh = 2222\\fR\nThe SSH port for the console"), all);
-        assertTrue(
-                all.contains("\\fBtrestle.node.client-port = null\\fR\n.TQ"),
-                "options that share a description");
+        assertTrue(all.contains("\\fBtrestle.node.client-port = null\\fR\n.TQ"), "options that share a description");
     }
 
     /** Runs the completion in a bash without any other configuration. */

@@ -67,7 +67,8 @@ final class AppliedIndexReporterTest {
     void noReportIsPendingOnceAllRequestsAreAnswered() {
         wire.hear(ASKS, "wanted", 5);
         wire.hear(EARLIER, "wanted", 4);
-        assertEquals(List.of("2f 5", "3f 5"), wire.received, "an index that is already applied is reported immediately");
+        assertEquals(
+                List.of("2f 5", "3f 5"), wire.received, "an index that is already applied is reported immediately");
         wire.received.clear();
         assertEquals(List.of(), reportsAt(6));
         assertFalse(news.hasPendingReports());

@@ -81,9 +81,13 @@ final class LivenessTest {
             Liveness liveness = watched.at(alone).liveness();
             int witness = alone == 1 ? 2 : 1;
             long before = watched.cluster.timers().nanos();
-            assertTrue(watched.within(SECOND.multipliedBy(6), () -> !up(watched, witness, alone)), "the node is eventually declared lost");
+            assertTrue(
+                    watched.within(SECOND.multipliedBy(6), () -> !up(watched, witness, alone)),
+                    "the node is eventually declared lost");
             assertFalse(liveness.serving(), "seed " + seed + ": declared lost while it was serving");
-            assertTrue(watched.cluster.timers().nanos() - before >= SECOND.toNanos(), "refused connections alone do not cause the loss");
+            assertTrue(
+                    watched.cluster.timers().nanos() - before >= SECOND.toNanos(),
+                    "refused connections alone do not cause the loss");
             watched.cluster.network().heal();
             assertTrue(watched.within(SECOND.multipliedBy(5), watched::allServe), "seed " + seed);
         }
@@ -95,7 +99,8 @@ final class LivenessTest {
         int leaver = follower(watched);
         int leader = leader(watched);
         watched.at(leaver).liveness().close();
-        assertTrue(watched.within(Duration.ofMillis(100), () -> !up(watched, leader, leaver)), "the lease is not awaited");
+        assertTrue(
+                watched.within(Duration.ofMillis(100), () -> !up(watched, leader, leaver)), "the lease is not awaited");
     }
 
     @Test
@@ -108,9 +113,13 @@ final class LivenessTest {
         process.node().process().freeze();
         watched.cluster.timers().advance(Duration.ofMillis(1900));
         assertTrue(up(watched, leader, frozen), "the node is up during its lease");
-        assertTrue(watched.within(SECOND.multipliedBy(2), () -> !up(watched, leader, frozen)), "the node is lost after its lease");
+        assertTrue(
+                watched.within(SECOND.multipliedBy(2), () -> !up(watched, leader, frozen)),
+                "the node is lost after its lease");
         process.node().process().thaw();
-        assertTrue(watched.within(SECOND, () -> process.serving().contains(false)), "the node notices that it was declared lost");
+        assertTrue(
+                watched.within(SECOND, () -> process.serving().contains(false)),
+                "the node notices that it was declared lost");
         assertTrue(
                 watched.within(
                         SECOND.multipliedBy(5), () -> process.liveness().serving() && up(watched, leader, frozen)),
@@ -266,7 +275,8 @@ final class LivenessTest {
             }
             watched.cluster.timers().advance(Duration.ofMillis(random.nextInt(3000)));
         }
-        assertTrue(watched.within(SECOND.multipliedBy(10), watched::allServe), "all nodes eventually serve, seed " + seed);
+        assertTrue(
+                watched.within(SECOND.multipliedBy(10), watched::allServe), "all nodes eventually serve, seed " + seed);
     }
 
     private static void disturb(LivenessCluster watched, Random random) {
@@ -302,7 +312,8 @@ final class LivenessTest {
                         .accepts(process.node().id(), process.liveness().epoch());
                 assertFalse(
                         ended,
-                        "seed " + seed + ": " + process.node() + " serves in an ended epoch, according to " + witness.node());
+                        "seed " + seed + ": " + process.node() + " serves in an ended epoch, according to "
+                                + witness.node());
             }
         }
     }

@@ -199,8 +199,12 @@ public abstract class EngineConformance {
             nodes.pause(Duration.ofMillis(1500));
             assertTrue(nodes.losesTouch(cut), "an isolated node must stop renewing its lease");
             long now = nodes.hub.timers().nanos();
-            nodes.expect(now - cut.log().status().lastQuorumContact() > 1_000_000_000L, "an isolated node has no quorum contact");
-            nodes.expect(now - leader.log().status().lastQuorumContact() < 250_000_000L, "the leader has contact with the other follower");
+            nodes.expect(
+                    now - cut.log().status().lastQuorumContact() > 1_000_000_000L,
+                    "an isolated node has no quorum contact");
+            nodes.expect(
+                    now - leader.log().status().lastQuorumContact() < 250_000_000L,
+                    "the leader has contact with the other follower");
         }
     }
 

@@ -54,7 +54,8 @@ final class FullStateProcess {
             default -> throw new IllegalArgumentException(args[2]);
         }
         if (!args[2].equals("serve")) {
-            nodes.until(() -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state has not been loaded yet");
+            nodes.until(
+                    () -> node.tables().rows("users").size() >= ACCOUNTS ? "" : "the state has not been loaded yet");
         }
         LoopbackCluster.await(node.tables().barrier());
         System.out.println("rows " + content(node.tables()));

@@ -88,7 +88,10 @@ final class RemovalIT {
             one = nodes.open(nodes.settings(data.resolve("n1"), 1));
             nodes.sees(one, id, false);
             assertEquals(null, LoopbackCluster.failure(one.remove(id, false, progress -> {})), ending::toString);
-            assertEquals(null, LoopbackCluster.failure(one.remove(id, false, progress -> {})), "repeating the removal succeeds");
+            assertEquals(
+                    null,
+                    LoopbackCluster.failure(one.remove(id, false, progress -> {})),
+                    "repeating the removal succeeds");
             assertEquals(id, one.removedNodes().get(0).id());
             nodes.agree(one, two);
             ClusterNode ghost = nodes.open(nodes.settings(data.resolve("dead" + step), 3));

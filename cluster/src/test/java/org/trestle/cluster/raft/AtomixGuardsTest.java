@@ -89,7 +89,8 @@ final class AtomixGuardsTest {
                         TIMEOUT,
                         () -> nodes.others(leader).stream()
                                 .anyMatch(node -> node.log().status().leading()));
-                assertFalse(aside.log().status().leading(), "the draining node has left the election to the other node");
+                assertFalse(
+                        aside.log().status().leading(), "the draining node has left the election to the other node");
                 leader.restart();
                 LogCluster.submit(leader, "round-" + round + "-", 1);
                 nodes.agree();
@@ -203,7 +204,9 @@ final class AtomixGuardsTest {
             return false;
         });
         nodes.pause(Duration.ofSeconds(3));
-        nodes.expect(leader.log().status().leading() && leader.log().status().term() == term, "the leader keeps its leadership");
+        nodes.expect(
+                leader.log().status().leading() && leader.log().status().term() == term,
+                "the leader keeps its leadership");
         return requests.get();
     }
 

@@ -329,9 +329,10 @@ public final class EngineSimulation {
                         .orElseThrow();
                 if (silence > max + (cluster.atRest ? 2 * ELECTION.toNanos() : 0)
                         || term != node.log().status().term()) {
-                    throw new AssertionError(node + " last had quorum contact " + silence / 1_000_000 + " ms ago, in term "
-                            + node.log().status().term() + " after " + term + ", although there was no fault: "
-                            + cluster.describe());
+                    throw new AssertionError(
+                            node + " last had quorum contact " + silence / 1_000_000 + " ms ago, in term "
+                                    + node.log().status().term() + " after " + term + ", although there was no fault: "
+                                    + cluster.describe());
                 }
             }
         }

@@ -157,7 +157,9 @@ final class Invariants implements TestCluster.Observer, SimSessions.Watch {
                 .forEach(attachment -> attached.add(attachment.connection()));
         Set<String> connections = new HashSet<>();
         servers.forEach(server -> connections.addAll(server.connections().keySet()));
-        require(attached.equals(connections), () -> "attached components are " + attached + ", connected components are " + connections);
+        require(
+                attached.equals(connections),
+                () -> "attached components are " + attached + ", connected components are " + connections);
         check();
     }
 }

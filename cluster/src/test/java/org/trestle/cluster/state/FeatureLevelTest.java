@@ -37,6 +37,9 @@ final class FeatureLevelTest {
         assertEquals(FeatureLevel.CURRENT + 1, machine.state.level());
         Change back = Objects.requireNonNull(machine.state.memberRowsChange(B, 50 << 20));
         assertEquals(Status.APPLIED, machine.status(new Command.Write(back)));
-        assertEquals(FeatureLevel.CURRENT, machine.state.level(), "this release replaces the level that a later release recorded");
+        assertEquals(
+                FeatureLevel.CURRENT,
+                machine.state.level(),
+                "this release replaces the level that a later release recorded");
     }
 }

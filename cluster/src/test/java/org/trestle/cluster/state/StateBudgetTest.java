@@ -71,7 +71,10 @@ final class StateBudgetTest {
         assertEquals(Status.FULL, put("of-account.rosters", "u1", BIG).status());
         assertEquals(Status.APPLIED, put("callbridges", "cb1", BIG).status());
         assertEquals(Status.APPLIED, put("users", "u1", BIG + 500).status(), "a new password");
-        assertEquals(Status.APPLIED, put("of-account.offline-taker", "u1", 100).status(), "otherwise offline messages could not be delivered");
+        assertEquals(
+                Status.APPLIED,
+                put("of-account.offline-taker", "u1", 100).status(),
+                "otherwise offline messages could not be delivered");
         assertEquals(Status.APPLIED, put(MESSAGES, "u1/1", BIG - 1).status(), "smaller than before");
         Change gone = Change.of()
                 .delete(MESSAGES, "u2/1")

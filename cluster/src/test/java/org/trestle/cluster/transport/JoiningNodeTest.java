@@ -108,7 +108,8 @@ final class JoiningNodeTest {
     @Test
     void acceptsOnlyJoinRequests() throws Exception {
         policy.open = true;
-        assertEquals(Kind.TIMEOUT, failure(ask(invited, "secret", new byte[0])).kind(), "disconnected without a response");
+        assertEquals(
+                Kind.TIMEOUT, failure(ask(invited, "secret", new byte[0])).kind(), "disconnected without a response");
         assertEquals(
                 Kind.TIMEOUT, failure(ask(invited, "nonsense", new byte[0])).kind());
         assertTrue(failure(ask(invited, "hello", new byte[70_000])).getMessage().contains("too long"));

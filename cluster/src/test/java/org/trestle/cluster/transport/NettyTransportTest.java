@@ -201,7 +201,10 @@ final class NettyTransportTest {
         again.handle("echo", NettyTransportTest::echo);
         again.addresses(Map.of(A, Mesh.address(a)));
         await(again.start(address));
-        assertArrayEquals(new byte[] {5}, await(a.request(B, "echo", new byte[] {5}, LONG)), "a request succeeds immediately after the restart");
+        assertArrayEquals(
+                new byte[] {5},
+                await(a.request(B, "echo", new byte[] {5}, LONG)),
+                "a request succeeds immediately after the restart");
         await(again.close());
     }
 

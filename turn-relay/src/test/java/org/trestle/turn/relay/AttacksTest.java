@@ -175,7 +175,8 @@ final class AttacksTest {
         }
         for (StunMethod method : List.of(StunMethod.CREATE_PERMISSION, StunMethod.CHANNEL_BIND)) {
             assertEquals(403, mapped(client, method, "127.0.0.1").error());
-            assertEquals(403, mapped(client, method, "9.9.9.9").error(), "no legitimate client needs the IPv4-mapped form");
+            assertEquals(
+                    403, mapped(client, method, "9.9.9.9").error(), "no legitimate client needs the IPv4-mapped form");
         }
     }
 
@@ -250,7 +251,8 @@ final class AttacksTest {
                 List.of("%s%n%x", "'; DROP TABLE users; --", "../../etc/passwd", "\u0000\r\nINFO forged line")) {
             SimTurnClient client = sim.client().as(name, "x");
             assertEquals(401, client.allocate().error());
-            assertEquals("UNKNOWN_USER " + name, sim.lastRefusal(), "the name is reported unchanged; the log escapes it");
+            assertEquals(
+                    "UNKNOWN_USER " + name, sim.lastRefusal(), "the name is reported unchanged; the log escapes it");
         }
         SimTurnClient broken = sim.client().challenged();
         ByteBuf out = sim.allocator.heapBuffer();

@@ -57,7 +57,8 @@ final class MobilityTest {
         assertFalse(home.leg.isKept);
         assertTrue(train.leg.isKept);
         assertEquals(1, sim.quotas.total());
-        assertArrayEquals(ticket(resumed), ticket(resume(train, ticket(reply))), "a retransmission gets the same response");
+        assertArrayEquals(
+                ticket(resumed), ticket(resume(train, ticket(reply))), "a retransmission gets the same response");
         train.refresh(0);
         sim.assertEmpty();
     }
@@ -82,9 +83,7 @@ final class MobilityTest {
         assertTrue(resume(sim.client(), ticket).isSuccess());
         assertEquals(400, resume(sim.client(), ticket).error());
         assertEquals(
-                437,
-                resume(sim.client(), "A".repeat(32).getBytes(US_ASCII)).error(),
-                "a ticket without an allocation");
+                437, resume(sim.client(), "A".repeat(32).getBytes(US_ASCII)).error(), "a ticket without an allocation");
         assertEquals(
                 400,
                 resume(sim.client(), "A".repeat(31).concat("=").getBytes(US_ASCII))

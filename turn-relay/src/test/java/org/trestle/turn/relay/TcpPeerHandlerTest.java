@@ -55,7 +55,10 @@ final class TcpPeerHandlerTest {
         long id = reply.number(AttributeType.CONNECTION_ID);
         assertTrue(bind(data, id).isSuccess());
         assertSame(connection, data.leg.spliced);
-        assertEquals(400, bind(sim.client(Transport.TCP, "203.0.113.7"), id).error(), "a connection ID can be bound only once");
+        assertEquals(
+                400,
+                bind(sim.client(Transport.TCP, "203.0.113.7"), id).error(),
+                "a connection ID can be bound only once");
         sim.tickAfter(60);
         assertFalse(connection.closed);
         client.refresh(0);

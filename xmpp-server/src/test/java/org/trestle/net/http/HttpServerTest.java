@@ -154,7 +154,8 @@ final class HttpServerTest {
         String policy = "content-security-policy: default-src 'none'; frame-ancestors 'none'; sandbox\r\n";
         assertTrue(exchange(get("/", LAST)).contains(policy));
         assertTrue(exchange(get("/none", LAST)).contains(policy));
-        assertFalse(exchange(get("/kept", LAST)).contains(policy), "a page in the browser's cache keeps its own policy");
+        assertFalse(
+                exchange(get("/kept", LAST)).contains(policy), "a page in the browser's cache keeps its own policy");
     }
 
     @Test

@@ -69,7 +69,8 @@ final class BackupCipherTest {
             assertThrows(UnusableFileException.class, () -> decrypt(changed), "octet " + at);
         }
         for (int length : new int[] {header, header + 5, header + block, header + 2 * block, file.length - 1}) {
-            assertThrows(UnusableFileException.class, () -> decrypt(Arrays.copyOf(file, length)), "truncated to " + length);
+            assertThrows(
+                    UnusableFileException.class, () -> decrypt(Arrays.copyOf(file, length)), "truncated to " + length);
         }
         byte[] swapped = file.clone();
         System.arraycopy(file, header, swapped, header + block, block);

@@ -25,7 +25,9 @@ final class NetworkInterfacesTest {
         assertEquals("ens4", two.resolve("ens4"));
         assertEquals("10.0.0.1", two.resolve("10.0.0.1"));
         assertEquals(
-                "b", new NetworkInterfaces(List.of("eth0", "eth1", "b")).resolve("b"), "an interface may have this name");
+                "b",
+                new NetworkInterfaces(List.of("eth0", "eth1", "b")).resolve("b"),
+                "an interface may have this name");
     }
 
     @Test

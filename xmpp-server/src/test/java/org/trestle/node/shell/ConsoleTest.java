@@ -195,7 +195,9 @@ final class ConsoleTest {
                     + " \"kill -CONT 4711\" continues it; otherwise restart it\n";
             long start = System.nanoTime();
             assertEquals(new Run(1, "", silent), type(null, "xmpp", "status", "--check", "--node=" + directory));
-            assertTrue(System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30), "the check times out instead of waiting forever");
+            assertTrue(
+                    System.nanoTime() - start < TimeUnit.SECONDS.toNanos(30),
+                    "the check times out instead of waiting forever");
             for (int asked = 0; asked < 2; asked++) { // more than the backlog holds
                 assertFalse(ResponsivenessProbe.responds(directory));
             }

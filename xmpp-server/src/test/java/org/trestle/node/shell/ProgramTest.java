@@ -33,7 +33,8 @@ final class ProgramTest {
                 }
             }
         }
-        elsewhere.removeIf(each -> each.endsWith("org.jspecify.annotations.Nullable")); // annotations are not needed at run time
+        elsewhere.removeIf(
+                each -> each.endsWith("org.jspecify.annotations.Nullable")); // annotations are not needed at run time
         assertEquals(Set.of(), elsewhere);
     }
 }

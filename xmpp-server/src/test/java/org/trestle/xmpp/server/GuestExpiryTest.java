@@ -124,7 +124,10 @@ final class GuestExpiryTest {
         cluster.node(1).leads = true;
         cluster.timers.advance(GuestExpiry.SWEEP_INTERVAL);
         await(gone);
-        assertEquals(1, cluster.node(2).tables.rows("of-account.blocking").size(), "the row of a guest that has not expired");
+        assertEquals(
+                1,
+                cluster.node(2).tables.rows("of-account.blocking").size(),
+                "the row of a guest that has not expired");
     }
 
     private static <T> T await(CompletionStage<T> stage) throws Exception {

@@ -197,7 +197,9 @@ final class JitsiBreakoutTest {
         }
         meet.cluster.timers.advance(Duration.ofSeconds(35));
         meet.cluster.settle();
-        assertTrue(meet.cluster.node(0).tables.rows("rooms", ROOM.toString()).isEmpty(), "the meeting ends with its breakout rooms");
+        assertTrue(
+                meet.cluster.node(0).tables.rows("rooms", ROOM.toString()).isEmpty(),
+                "the meeting ends with its breakout rooms");
     }
 
     @Test

@@ -360,7 +360,10 @@ final class JitsiLobbyTest {
         assertNotNull(received);
         assertEquals(lobby.toString(), received.text());
         enter(bob, lobby, nick(bob), named("Bob"));
-        assertEquals("participant", item(present(bob, lobby + "/" + nick(bob)), "role"), "bob is not a moderator of the lobby");
+        assertEquals(
+                "participant",
+                item(present(bob, lobby + "/" + nick(bob)), "role"),
+                "bob is not a moderator of the lobby");
         enter(carol, LOBBY, nick(carol), named("Carol"));
         assertEquals(
                 Condition.NOT_ALLOWED.elementName(),

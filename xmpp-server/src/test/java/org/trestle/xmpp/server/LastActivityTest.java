@@ -88,7 +88,8 @@ final class LastActivityTest {
         Peer alice = cluster.node(0).client("alice", "a");
         Peer bob = cluster.node(0).client("bob", "b");
         bob.breakConnection();
-        assertEquals(List.of(), cluster.node(1).tables.rows(TABLE), "nothing is committed while the batch is collected");
+        assertEquals(
+                List.of(), cluster.node(1).tables.rows(TABLE), "nothing is committed while the batch is collected");
         cluster.timers.advance(Duration.ofSeconds(5));
         assertEquals(2, cluster.node(1).tables.rows(TABLE).size(), "alice's login, bob's logout");
         long version = cluster.node(1).tables.rows(TABLE).get(0).version();

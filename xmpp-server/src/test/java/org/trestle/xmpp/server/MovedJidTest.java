@@ -56,7 +56,9 @@ final class MovedJidTest {
         bob.expectMessage("third");
         alice.expectNothing();
         assertEquals(
-                1.0, cluster.node(2).counted("xmpp.route.dropped", "why", "overtaken"), "overtaken presence is dropped");
+                1.0,
+                cluster.node(2).counted("xmpp.route.dropped", "why", "overtaken"),
+                "overtaken presence is dropped");
     }
 
     @Test

@@ -115,7 +115,10 @@ final class RoomQuotaTest extends RoomBudgetFixture {
                 .map(each -> each.presence().length)
                 .toList();
         long small = sizes.stream().filter(size -> size < 60_000).count();
-        assertEquals(attackers.size() - 5 + 1, small, "some of the five large participants are removed; the others and the focus stay");
+        assertEquals(
+                attackers.size() - 5 + 1,
+                small,
+                "some of the five large participants are removed; the others and the focus stay");
         assertTrue(sizes.size() - small < 5);
     }
 

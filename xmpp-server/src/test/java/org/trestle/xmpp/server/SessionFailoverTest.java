@@ -405,7 +405,9 @@ final class SessionFailoverTest extends ReplicatedClusterFixture {
         cluster.settle();
         assertNotNull(cluster.node(2).directory.binding("alice@trestle.test", "a"));
         cluster.node(1).serve(true);
-        assertNull(cluster.node(2).directory.binding("alice@trestle.test", "a"), "the waiting session ends once the node serves");
+        assertNull(
+                cluster.node(2).directory.binding("alice@trestle.test", "a"),
+                "the waiting session ends once the node serves");
     }
 
     @Test

@@ -128,7 +128,9 @@ final class SessionsTest {
         fresh.expectMessage("for the new one");
         assertEquals(1, cluster.node(0).directory.bindings("alice@trestle.test").size());
         assertEquals(
-                node == 0 ? 2 : 1, cluster.node(0).core.sessions().size(), "bob's session, and alice's if it is on this node");
+                node == 0 ? 2 : 1,
+                cluster.node(0).core.sessions().size(),
+                "bob's session, and alice's if it is on this node");
     }
 
     @ParameterizedTest

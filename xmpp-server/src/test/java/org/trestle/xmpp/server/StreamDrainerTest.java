@@ -131,7 +131,9 @@ final class StreamDrainerTest {
         leave();
         pass(Duration.ofSeconds(1));
         assertRedirected(older);
-        assertFalse(newer.isEnded() || second.isEnded(), "the other connections stay open until cb1 has connected elsewhere");
+        assertFalse(
+                newer.isEnded() || second.isEnded(),
+                "the other connections stay open until cb1 has connected elsewhere");
         assertEquals("cb1.trestle.test", leaving.core.remaining().moving());
         alice.chat(newer.jid, "meanwhile");
         newer.expectMessage("meanwhile");

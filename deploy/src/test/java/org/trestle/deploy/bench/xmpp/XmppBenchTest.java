@@ -16,8 +16,7 @@ final class XmppBenchTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"rooms", "resumable"})
-    void publishedTableAndChartMatchTheRawResults(String name, @TempDir Path directory)
-            throws Exception {
+    void publishedTableAndChartMatchTheRawResults(String name, @TempDir Path directory) throws Exception {
         Results results = BenchmarkRunner.read(DOCS, name);
         XmppBench.write(directory, name, results);
         for (String file : new String[] {name + ".md", name + ".svg", name + ".tsv"}) {

@@ -45,7 +45,8 @@ final class TimelineTest {
     @Test
     void theOrderInWhichNodesAnswerChangesNothing() {
         List<JournalEntry> seen = new ArrayList<>(FakeJournal.night());
-        seen.add(new TermEntry(4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // recorded by an isolated node
+        seen.add(new TermEntry(
+                4, ONE, "xmpp1", THEN, "xmpp2", Duration.ofDays(29), null)); // recorded by an isolated node
         seen.add(new EpochEntry(TWO, "", 7, null, Instant.parse("2026-11-21T15:29:59.850Z"), NodeDownReason.SILENT));
         List<JournalEntry> expected = null;
         for (int i = 0; i < 20; i++) {

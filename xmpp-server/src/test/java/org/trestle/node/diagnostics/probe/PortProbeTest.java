@@ -108,7 +108,8 @@ final class PortProbeTest {
         assertEquals(
                 "no other node can reach port 5222 of node1: no answer; users can connect through the shared port of node1",
                 seen().get(0).description());
-        assertEquals(Set.of(ServerFunction.BRIDGES), seen().get(1).stops(), "the shared port does not serve call bridges");
+        assertEquals(
+                Set.of(ServerFunction.BRIDGES), seen().get(1).stops(), "the shared port does not serve call bridges");
         two.add("10.61.7.1:443");
         assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops());
     }

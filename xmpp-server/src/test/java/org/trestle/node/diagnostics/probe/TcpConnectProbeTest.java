@@ -27,7 +27,9 @@ final class TcpConnectProbeTest {
             InetSocketAddress silent = (InetSocketAddress) full.getLocalSocketAddress();
             List<SocketChannel> waiting = new ArrayList<>();
             try {
-                for (int i = 0; i < 4; i++) { // overflow the backlog, so that the next attempt times out as with a firewall
+                for (int i = 0;
+                        i < 4;
+                        i++) { // overflow the backlog, so that the next attempt times out as with a firewall
                     SocketChannel channel = SocketChannel.open();
                     waiting.add(channel);
                     channel.configureBlocking(false);

@@ -279,7 +279,10 @@ final class AdminAuthenticatorTest {
         assertTrue(answer.body().contains("this browser is logged out"), answer.body());
         assertTrue(answer.headers().firstValue("set-cookie").orElse("").contains("Max-Age=0"));
         String again = cookieOf(listener.post("/api/login", "user=admin&password=secret"));
-        assertEquals(200, listener.get("/private", "Cookie", again).statusCode(), "an administrator can still log in to diagnose the problem");
+        assertEquals(
+                200,
+                listener.get("/private", "Cookie", again).statusCode(),
+                "an administrator can still log in to diagnose the problem");
     }
 
     @Test
@@ -337,7 +340,9 @@ final class AdminAuthenticatorTest {
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
         people.operator("ops", Operator.Role.AUDIT);
         assertEquals(
-                401, listener.get("/private", "Cookie", cookie).statusCode(), "a new account of the same name does not inherit the session");
+                401,
+                listener.get("/private", "Cookie", cookie).statusCode(),
+                "a new account of the same name does not inherit the session");
     }
 
     private static String cookieOf(HttpResponse<String> answer) {
@@ -350,6 +355,9 @@ final class AdminAuthenticatorTest {
         HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=secret");
         assertTrue(answer.body().contains("you are logged in on this node only"), answer.body());
         assertEquals(200, listener.get("/private", "Cookie", cookieOf(answer)).statusCode());
-        assertEquals(List.of(), people.tables.rows(WebSessionStore.TABLE), "a session that cannot be committed is not queued");
+        assertEquals(
+                List.of(),
+                people.tables.rows(WebSessionStore.TABLE),
+                "a session that cannot be committed is not queued");
     }
 }
