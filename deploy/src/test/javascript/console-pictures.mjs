@@ -5,7 +5,7 @@ import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";
 
 const [address, directory] = process.argv.slice(2);
-const WIDTH = 1120, MAX_HEIGHT = 640;
+const WIDTH = 1120, MAX_HEIGHT = 720;
 const setup = { browser: await launch(), address, problems: [] };
 
 async function open(page, path) {
@@ -16,10 +16,12 @@ async function open(page, path) {
 
 const { page } = await logIn(setup, "admin", { viewport: { width: WIDTH, height: MAX_HEIGHT } });
 
-/** Takes the top of the page, without empty space below its content. */
+/** Takes the top of the page, down to the last card that fits or else the last row that fits. */
 async function take(name) {
-  const content = await page.locator(".manage > :visible").last().boundingBox();
-  const height = Math.min(MAX_HEIGHT, content.y + content.height + 24);
+  const ends = (selector) => page.locator(selector).evaluateAll((all, limit) =>
+    all.map((each) => each.getBoundingClientRect().bottom).filter((bottom) => bottom < limit), MAX_HEIGHT - 12);
+  const cardEnd = (await ends(".card")).at(-1), rowEnd = (await ends("tr")).at(-1);
+  const height = cardEnd > rowEnd ? cardEnd + 12 : rowEnd;
   await page.screenshot({ path: `${directory}/console-${name}.png`, clip: { x: 0, y: 0, width: WIDTH, height } });
 }
 

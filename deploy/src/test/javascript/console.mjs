@@ -2,7 +2,7 @@
 // Usage: node console.mjs ADDRESS [DIRECTORY FOR SCREENSHOTS], with PASSWORD and FILES (a directory of keys) in the environment.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { launch } from "./chromium.mjs";
 import { logIn, PHONE } from "./console-user.mjs";
 
@@ -26,6 +26,9 @@ async function importUsers() {
   await page.getByRole("link", { name: "Import" }).click();
   await page.getByLabel("CSV file").setInputFiles(csv("Email,Department\nbob@trestle.test,Sales\n"));
   await page.getByRole("alert").getByText(/password/).waitFor();
+
+  await page.getByLabel("CSV file").setInputFiles(csv("x".repeat(5 << 20)));
+  await page.getByRole("alert").getByText("too large").waitFor();
 
   const names = ["amina", "chen", "diego", "elif", "farid", "grace"].flatMap((first) =>
     ["berg", "costa", "haddad", "ito", "kim", "lopez", "novak", "okafor", "patel", "weber"].map((last) => `${first}.${last}@trestle.test;${last} password`));
@@ -297,12 +300,15 @@ async function charts() {
   assert.equal(await chart.getAttribute("aria-valuenow"), "0");
 }
 
-/** The node has no edge, so the page gets the response that DialoguesTest verifies for the command. */
-async function edges() {
+/** The node has neither an edge nor a CA, so the page gets the responses that DialoguesTest verifies for these commands. */
+async function edgesAndAcme() {
   assert.equal(await page.getByRole("heading", { name: "Edges" }).count(), 0);
-  const dialogue = readFileSync("../../../../xmpp-server/src/test/dialogues/console/edge.txt", "utf8");
-  const status = JSON.parse(dialogue.match(/^\{"edges":\[\{.*/m)[0]);
-  status.unresponsiveNodes = [];
+  const directory = "../../../../xmpp-server/src/test/dialogues/console";
+  const lines = readdirSync(directory).flatMap((file) => readFileSync(`${directory}/${file}`, "utf8").split("\n"));
+  const response = (start) => JSON.parse(lines.find((line) => line.startsWith(start)));
+  const acme = response('{"enabled":true,"directory":');
+  await page.route("**/api/v2/pki/acme/status", (route) => route.fulfill({ json: acme }));
+  const status = { ...response('{"edges":[{'), unresponsiveNodes: [] };
   const [edge] = status.edges;
   edge.tunnels = [{ ...edge.tunnels[0], up: true }, { node: "node2", up: false, lastError: "connection refused" }];
   await page.route("**/api/v2/edge/status", (route) => route.fulfill({ json: status }));
@@ -311,6 +317,11 @@ async function edges() {
   await text(`From node2 to ${edge.name}: connection refused`);
   await open("Certificates");
   await row(status.published[0].name).waitFor();
+  await text(acme.directory);
+  await picture("acme");
+  await button("Renew now").click();
+  await dialog.getByRole("button", { name: "Renew now" }).click();
+  await dialog.getByRole("alert").getByText(/acme/i).waitFor(); // The real node refuses.
 }
 
 async function lostConnection() {
@@ -368,9 +379,11 @@ async function languagesOnAPhone() {
 }
 
 for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, relays, spaces, log, lostConnection,
-  certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edges]) {
+  certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
   try {
+    const start = Date.now();
     await step();
+    console.log(`measured: ${step.name} took ${Date.now() - start} ms`);
     assert.deepEqual(setup.problems.splice(0), []);
     console.log(`OK ${step.name}`);
   } catch (error) {

@@ -52,12 +52,16 @@ export const qualifyCommands = (text) => text.replace(new RegExp(`(?<=(?:^|\\s|\
  * Shows a command, in the form that works in every installation, with a copy button. Lines wrap only between words.
  * @param {string} command
  */
-export function commandLine(command) {
-  const text = command.replace(new RegExp(`^(?:${COMMAND_FAMILIES})(?= |$)`), 'trestle $&');
-  return el('div', {class: 'command'},
+export const commandLine = (command) => copyableText(command.replace(new RegExp(`^(?:${COMMAND_FAMILIES})(?= |$)`), 'trestle $&'));
+
+/**
+ * Shows a text, such as a secret or a link, with a copy button.
+ * @param {string} text
+ */
+export const copyableText = (text) =>
+  el('div', {class: 'command'},
     el('code', {}, ...text.split(' ').flatMap((word) => [el('span', {}, word), ' '])),
     el('button', {class: 'button little', type: 'button', onclick: () => copy(text)}, t('copy')));
-}
 
 /**
  * Shows a status icon with its label.

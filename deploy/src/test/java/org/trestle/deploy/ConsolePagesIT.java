@@ -60,7 +60,7 @@ final class ConsolePagesIT {
                         "https://" + node.address() + ":" + node.sharedPort() + "/");
                 assertEquals(
                         "importUsers searchUsers addUserByKeyboard changeUser sessions rooms bridges relays spaces log "
-                                + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edges",
+                                + "lostConnection certificates liveCall readOnlyAccount languagesOnAPhone charts edgesAndAcme",
                         String.join(" ", steps),
                         bridge::toString);
             }

@@ -1,6 +1,6 @@
 // The page for call bridges: their connections, secrets and permissions.
 import {el} from '../../shared/dom.js';
-import {commandLine, emptyState, english, statusBadge} from '../../shared/components.js';
+import {commandLine, copyableText, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
 import {outcomeBadge} from './probe-result.js';
@@ -72,7 +72,7 @@ function state({connectedTo, refusal}) {
 }
 
 /** @param {Bridge} bridge */
-const credentials = (bridge) => [facts([t('address'), identifier(address(bridge))]), el('h3', {}, t('bridge.secret')), commandLine(bridge.secret ?? ''),
+const credentials = (bridge) => [facts([t('address'), identifier(address(bridge))]), el('h3', {}, t('bridge.secret')), copyableText(bridge.secret ?? ''),
   el('p', {class: 'small soft'}, t('bridge.secret.use'))];
 
 function add() {

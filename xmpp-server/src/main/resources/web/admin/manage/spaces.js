@@ -1,6 +1,6 @@
 // The page for spaces and their live calls.
 import {el} from '../../shared/dom.js';
-import {commandLine, emptyState} from '../../shared/components.js';
+import {commandLine, copyableText, emptyState} from '../../shared/components.js';
 import {t} from '../../shared/i18n.js';
 import {execute, query} from '../api.js';
 import {liveCalls} from './calls.js';
@@ -64,7 +64,7 @@ export function show(view) {
 /** @param {Space} space */
 const invitation = ({callId, passcode, link}) => [
   facts([t('space.call-id'), callId && identifier(callId)], [t('space.passcode'), passcode ? identifier(passcode) : t('not-set')]),
-  link && el('h3', {}, t('space.link')), link && commandLine(link)];
+  link && el('h3', {}, t('space.link')), link && copyableText(link)];
 
 /**
  * Creates the fields for a new space, or for an existing one.

@@ -1,6 +1,6 @@
 // Imports users from a CSV file. A dry run first shows what each line would do.
 import {el, fill} from '../../shared/dom.js';
-import {emptyState, english, statusBadge} from '../../shared/components.js';
+import {commandLine, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatNumber, t} from '../../shared/i18n.js';
 import {execute, fileContent, query, readOnly} from '../api.js';
 import {checkbox, fileField} from './ui/fields.js';
@@ -15,6 +15,8 @@ import {pagedList, slice} from './ui/paged-list.js';
 
 /** Deriving the keys of 100,000 users takes minutes. */
 const IMPORT_TIMEOUT_MILLIS = 3_600_000;
+/** The node's limit for a request, less room for the other fields. */
+const MAX_UPLOAD_BYTES = (4 << 20) - 1024;
 const PROGRESS_MILLIS = 1000;
 const SIGNS = /** @type {const} */ ({add: 'well', update: 'care', unchanged: 'rest', refuse: 'stop'});
 
@@ -38,7 +40,11 @@ export function show(view) {
     const command = passwords.input.checked ? 'xmpp user import-passwords' : 'xmpp user import';
     try {
       // The import sends the content that was previewed, even if the file changes in the meantime.
-      const fields = {'csv-file': await fileContent(chosen)};
+      const fields = {'csv-file': chosen.size > MAX_UPLOAD_BYTES ? '' : await fileContent(chosen)};
+      if (!fields['csv-file'] || new Blob([JSON.stringify(fields)]).size > MAX_UPLOAD_BYTES) {
+        if (request === latest) fill(output, el('div', {class: 'notice stop', role: 'alert'}, el('p', {}, t('import.too-large')), commandLine('xmpp user import FILE')));
+        return;
+      }
       /** @type {DryRun} */
       const dryRun = await execute(command, {...fields, 'dry-run': true});
       if (request === latest) fill(output, renderPreview(dryRun, view.signal, () => run(command, fields, dryRun)));

@@ -1,6 +1,6 @@
 // The frame of a management page, and the small elements that all of these pages use.
 import {el, fill} from '../../../shared/dom.js';
-import {english} from '../../../shared/components.js';
+import {english, qualifyCommands} from '../../../shared/components.js';
 import {formatTime, t} from '../../../shared/i18n.js';
 import {ApiError, readOnly} from '../../api.js';
 
@@ -76,7 +76,7 @@ export const yesOrNo = (value) => t(value ? 'yes' : 'no');
  * Shows the warnings that a command printed.
  * @param {string[]} notes
  */
-export const warnings = (notes) => (notes.length ? el('div', {class: 'notice care'}, ...notes.map((note) => el('p', {}, english(note)))) : null);
+export const warnings = (notes) => (notes.length ? el('div', {class: 'notice care'}, ...notes.map((note) => el('p', {}, english(qualifyCommands(note))))) : null);
 
 /**
  * Shows why a request failed.
@@ -86,4 +86,4 @@ export const warnings = (notes) => (notes.length ? el('div', {class: 'notice car
  */
 export const errorNotice = (title, error, noResponse) => el('div', {class: 'notice stop', role: 'alert'},
   el('h3', {class: 'sign'}, title),
-  el('p', {}, error instanceof ApiError && error.status === 0 ? noResponse : english(error instanceof Error ? error.message : String(error))));
+  el('p', {}, error instanceof ApiError && error.status === 0 ? noResponse : english(qualifyCommands(error instanceof Error ? error.message : String(error)))));

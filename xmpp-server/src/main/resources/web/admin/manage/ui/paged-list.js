@@ -115,6 +115,7 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
     const range = t('page.range', {from: formatNumber(page.offset + 1), to: formatNumber(page.offset + page.rows.length), total: formatNumber(page.total)});
     const summary = page.rows.length ? range : page.filtered ? t('no-match') : '';
     if (announcement.textContent !== summary) announcement.textContent = summary;
+    announcement.className = controls.length && page.rows.length ? 'small soft' : 'unseen';
     if (!page.rows.length) return [page.filtered ? emptyState(summary, button(t('clear-filters'), clear, 'little')) : empty()];
     return [recordTable(table, page.rows), page.total > page.rows.length && pager(page, range)];
   }
@@ -157,9 +158,9 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
   const toolbar = controls.length > 0 && el('form', {class: 'toolbar field', role: 'search', onsubmit: (/** @type {Event} */ event) => {
     event.preventDefault();
     restart();
-  }}, ...controls);
+  }}, ...controls, announcement);
   return {
-    element: el('div', {class: 'stack'}, toolbar, element, announcement),
+    element: el('div', {class: 'stack'}, toolbar || announcement, element),
     refresh,
     /**
      * Clears the filters and searches for a text.
