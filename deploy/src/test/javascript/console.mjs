@@ -168,6 +168,7 @@ async function bridges() {
   await row("cb2.trestle.test").waitFor({ state: "detached" });
   await button("Test: cb1").click();
   await dialog.getByRole("row").filter({ hasText: "knows the secret" }).getByText("passed").waitFor();
+  await dialog.getByRole("status").getByText("failed").waitFor(); // The domain has no SRV records.
   await picture("bridge-test");
   await finish("Close");
 }

@@ -3,7 +3,7 @@ import {el} from '../../shared/dom.js';
 import {commandLine, copyableText, emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatList, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
-import {outcomeBadge} from './probe-result.js';
+import {outcomeBadge, overallResult} from './probe-result.js';
 import {confirmAndRun, detailsDialog, formDialog} from './ui/dialogs.js';
 import {checkbox, textField} from './ui/fields.js';
 import {button, card, facts, forAdmins, identifier, showPage, yesOrNo} from './ui/layout.js';
@@ -98,9 +98,9 @@ function changePermissions({callbridge: name, managesUsers}) {
 }
 
 /** @param {string} name */
-const test = (name) => detailsDialog(t('test.title', {name}), () => query('probe callbridge', {name}), (result) =>
-  result.nodes.flatMap((/** @type {{node: string, steps: any[]}} */ {node, steps}) => [el('h3', {}, node), recordTable({label: node, columns: [
-    {name: t('result'), cell: outcomeBadge}, {name: t('details'), cell: (/** @type {any} */ step) => english(step.words)}]}, steps)]));
+const test = (name) => detailsDialog(t('test.title', {name}), () => query('probe callbridge', {name}), (result) => [overallResult(result),
+  ...result.nodes.flatMap((/** @type {{node: string, steps: any[]}} */ {node, steps}) => [el('h3', {}, node), recordTable({label: node, columns: [
+    {name: t('result'), cell: (/** @type {any} */ step) => outcomeBadge(step.success)}, {name: t('details'), cell: (step) => english(step.words)}]}, steps)])]);
 
 /** @param {string} name */
 const remove = (name) => confirmAndRun({title: t('delete.title', {name}), effect: t('gone.xmpp callbridge del', {name}), submit: t('delete'),

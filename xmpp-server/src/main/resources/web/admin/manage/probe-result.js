@@ -1,9 +1,15 @@
-// Shows the outcome of one step of a connection test.
+// Shows the outcomes of connection tests.
+import {el} from '../../shared/dom.js';
 import {statusBadge} from '../../shared/components.js';
-import {t} from '../../shared/i18n.js';
+import {formatList, t} from '../../shared/i18n.js';
 
-/** @param {{success?: boolean, result?: string}} step `result` is present if the step can be inconclusive */
-export function outcomeBadge({success, result}) {
-  if (result === 'notVerified') return statusBadge('rest', t('test.not-verified'));
-  return success ? statusBadge('well', t('test.passed')) : statusBadge('stop', t('test.failed'));
-}
+/** @param {boolean} passed */
+export const outcomeBadge = (passed) => (passed ? statusBadge('well', t('test.passed')) : statusBadge('stop', t('test.failed')));
+
+/**
+ * Shows the result of a whole test. A test is not verified if it could not run everywhere, even if every step passed.
+ * @param {{result: 'verified' | 'notVerified' | 'failed', silentNodes?: string[]}} test
+ */
+export const overallResult = ({result, silentNodes = []}) => el('div', {role: 'status'},
+  result === 'notVerified' ? statusBadge('care', t('test.not-verified')) : outcomeBadge(result === 'verified'),
+  silentNodes.length > 0 && el('p', {class: 'small'}, t('test.no-response', {nodes: formatList(silentNodes)})));

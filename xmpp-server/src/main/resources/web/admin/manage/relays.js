@@ -3,7 +3,7 @@ import {el} from '../../shared/dom.js';
 import {emptyState, english, statusBadge} from '../../shared/components.js';
 import {formatBytes, formatNumber, t} from '../../shared/i18n.js';
 import {execute, query, withNotesOf} from '../api.js';
-import {outcomeBadge} from './probe-result.js';
+import {outcomeBadge, overallResult} from './probe-result.js';
 import {refusalsCard} from './refusals.js';
 import {confirmAndRun, detailsDialog, formDialog, runNow} from './ui/dialogs.js';
 import {textField} from './ui/fields.js';
@@ -105,8 +105,8 @@ function setPublicAddress(current) {
 const disable = () => confirmAndRun({title: t('relay.disable.title'), effect: t('relay.disable.effect'), submit: t('disable'), success: t('relay.disabled')}, 'turn disable');
 
 const test = () => detailsDialog(t('relays.test'), () => query('turn probe'), (result) => [
-  el('p', {class: 'soft small'}, t('relays.test.scope')),
+  overallResult(result), el('p', {class: 'soft small'}, t('relays.test.scope')),
   recordTable({label: t('relays.test'), columns: [
     {name: t('relay.path'), cell: (/** @type {any} */ probe) => identifier(`${probe.from} → ${probe.to} (${probe.transport})`)},
-    {name: t('result'), cell: (probe) => outcomeBadge({success: probe.outcome === 'RELAYED', result: probe.result})},
+    {name: t('result'), cell: (probe) => outcomeBadge(probe.outcome === 'RELAYED')},
     {name: t('details'), cell: (probe) => english(probe.words)}]}, result.probes)]);
