@@ -8,10 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.feature.calls.SpaceFixture.await;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,6 +72,13 @@ final class CallAdmissionTest {
                 .sign(secretOf("cb1"));
     }
 
+    private void report(String... accounts) {
+        List<LiveCall.Member> members = Stream.of(accounts)
+                .map(account -> new LiveCall.Member(account, "Guest", false))
+                .toList();
+        await(cluster.calls.update(call(), call -> call.withMembers(members, cluster.now)));
+    }
+
     @Test
     void onlyTheOwnerNeedsNeitherPasscodeNorLink() {
         assertTrue(accepts("٢٤٦٨", "", null) && accepts("", LINK, null) && accepts("", "", OWNER));
@@ -94,8 +103,9 @@ final class CallAdmissionTest {
     }
 
     @Test
-    void aLockedCallAdmitsOnlyTheOwnerAndThoseWhoHaveEntered() {
+    void aLockedCallAdmitsOnlyTheOwnerAndItsParticipants() {
         Admitted early = admitted(cluster.admission.admit(space, GUEST));
+        report(GUEST);
         await(cluster.calls.lock(call(), true));
         assertEquals(Reason.LOCKED, denied(cluster.admission.admit(space, "guest2@example.com")));
         assertEquals(Reason.LOCKED, denied(cluster.admission.renew(early.ticket(), GUEST)));
@@ -103,6 +113,31 @@ final class CallAdmissionTest {
         assertEquals(
                 early.nickname(),
                 admitted(cluster.admission.renew(receipt(early), GUEST)).nickname());
+    }
+
+    @Test
+    void aGuestWhoLeftBeforeTheLockCannotReturnUntilItIsLifted() {
+        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        report(OWNER, GUEST);
+        report(OWNER);
+        await(cluster.calls.lock(call(), true));
+        assertEquals(Reason.LOCKED, denied(cluster.admission.renew(receipt, GUEST)));
+        await(cluster.calls.lock(call(), false));
+        admitted(cluster.admission.renew(receipt, GUEST));
+    }
+
+    @Test
+    void theParticipantsOfALockedCallReturnAfterTheBridgeHasRestarted() {
+        String late = "guest2@example.com";
+        String receipt = receipt(admitted(cluster.admission.admit(space, GUEST)));
+        String lateReceipt = receipt(admitted(cluster.admission.admit(space, late)));
+        report(GUEST);
+        await(cluster.calls.lock(call(), true));
+        report(GUEST, late);
+        report();
+        await(cluster.calls.lock(call(), true));
+        admitted(cluster.admission.renew(receipt, GUEST));
+        admitted(cluster.admission.renew(lateReceipt, late));
     }
 
     @Test

@@ -145,7 +145,7 @@ public final class CallAdmission {
         if (!owner && call.removed().contains(account)) {
             return new Denied(Reason.REMOVED, "the owner has removed " + account + " from the call");
         }
-        if (kind == Kind.ENTRY && call.locked() && !owner) {
+        if (!owner && (kind == Kind.ENTRY ? call.locked() : !call.admitsReturnOf(account))) {
             return new Denied(Reason.LOCKED, "the call is locked");
         }
         if (kind == Kind.ENTRY && call.members().size() >= host.capacity()) {

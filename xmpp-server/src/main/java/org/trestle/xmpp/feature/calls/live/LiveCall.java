@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.trestle.cluster.api.ByteFormat;
 
 /**
@@ -14,10 +15,12 @@ import org.trestle.cluster.api.ByteFormat;
  * @param space the ID of the space
  * @param bridge the domain of the call bridge that hosts the call
  * @param lastUsed when the participants last changed, or someone was admitted to the empty call
- * @param locked whether only the owner and returning participants are admitted
+ * @param locked whether only the owner and the accounts in {@code presentAtLock} are admitted
  * @param peak the highest number of simultaneous participants
  * @param members the participants, as the bridge last reported them
  * @param removed the accounts that the owner has removed, which are not admitted again; the oldest is first
+ * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked. {@code members}
+ *     cannot serve this purpose, because it is incomplete while the participants rejoin after a failure.
  */
 public record LiveCall(
         String id,
@@ -28,7 +31,8 @@ public record LiveCall(
         boolean locked,
         int peak,
         List<Member> members,
-        List<String> removed) {
+        List<String> removed,
+        List<String> presentAtLock) {
     /** The maximum number of participants that a bridge may report. */
     public static final int MAX_MEMBERS = 100;
 
@@ -46,6 +50,7 @@ public record LiveCall(
     public LiveCall {
         members = List.copyOf(members);
         removed = List.copyOf(removed);
+        presentAtLock = List.copyOf(presentAtLock);
     }
 
     /** Returns the JID at which the participants reach the call. */
@@ -58,13 +63,33 @@ public record LiveCall(
     }
 
     public LiveCall withLocked(boolean value) {
-        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed);
+        if (value == locked) {
+            return this;
+        }
+        List<String> present = value ? withAccountsOf(members) : List.of();
+        return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present);
+    }
+
+    /** Returns whether a former participant may return despite the lock. */
+    public boolean admitsReturnOf(String account) {
+        return !locked || presentAtLock.contains(account);
+    }
+
+    private List<String> withAccountsOf(List<Member> present) {
+        return Stream.concat(presentAtLock.stream(), present.stream().map(Member::account))
+                .distinct()
+                .limit(MAX_MEMBERS)
+                .toList();
     }
 
     public LiveCall withMembers(List<Member> value, Instant now) {
-        return value.equals(members)
-                ? this
-                : new LiveCall(id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed);
+        if (value.equals(members)) {
+            return this;
+        }
+        // A participant who entered just before the lock may be reported only after it.
+        List<String> present = locked ? withAccountsOf(value) : List.of();
+        return new LiveCall(
+                id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed, present);
     }
 
     public LiveCall withRemoved(String account) {
@@ -73,11 +98,11 @@ public record LiveCall(
         }
         List<String> more = new ArrayList<>(removed.subList(removed.size() < MAX_REMOVED ? 0 : 1, removed.size()));
         more.add(account);
-        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more);
+        return new LiveCall(id, space, bridge, started, lastUsed, locked, peak, members, more, presentAtLock);
     }
 
     LiveCall hostedBy(String domain, Instant now) {
-        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed);
+        return new LiveCall(id, space, domain, started, now, locked, peak, members, removed, presentAtLock);
     }
 
     byte[] encode() {
@@ -95,9 +120,11 @@ public record LiveCall(
                 out.writeUTF(member.name());
                 out.writeBoolean(member.owner());
             }
-            out.writeInt(removed.size());
-            for (String account : removed) {
-                out.writeUTF(account);
+            for (List<String> accounts : List.of(removed, presentAtLock)) {
+                out.writeInt(accounts.size());
+                for (String account : accounts) {
+                    out.writeUTF(account);
+                }
             }
         });
     }
@@ -114,6 +141,7 @@ public record LiveCall(
                         in.readBoolean(),
                         in.readInt(),
                         list(in, each -> new Member(each.readUTF(), each.readUTF(), each.readBoolean())),
+                        list(in, each -> each.readUTF()),
                         list(in, each -> each.readUTF())));
     }
 

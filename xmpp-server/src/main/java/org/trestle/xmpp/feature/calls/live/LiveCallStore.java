@@ -95,6 +95,7 @@ public final class LiveCallStore {
                                     false,
                                     0,
                                     List.of(),
+                                    List.of(),
                                     List.of())
                             : hosted(call);
                 })
