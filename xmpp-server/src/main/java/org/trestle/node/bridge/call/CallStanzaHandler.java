@@ -27,6 +27,7 @@ public final class CallStanzaHandler {
     private static final Logger log = LoggerFactory.getLogger(CallStanzaHandler.class);
     private static final int MAX_STANZA_BYTES = 128 << 10;
     private static final int MAX_ID_CHARS = 100;
+    private static final int FORWARDED_BYTES_PER_STANZA = 1024;
     private static final StanzaError RATE_LIMITED =
             StanzaError.of(Condition.POLICY_VIOLATION, "too many requests; wait a minute");
     private static final StanzaError NOT_IN_CALL = StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in this call");
@@ -55,13 +56,23 @@ public final class CallStanzaHandler {
             }
         } else if (to.local() == null) {
             toBridge(stanza, from);
-        } else if (limiter.tryAcquire(from, Limit.STANZAS)) {
+        } else if (limiter.tryAcquire(from, Limit.STANZAS, weight(stanza, to))) {
             toCall(stanza, from, call, sender);
         }
         call = calls.find(to.local());
         if (call != null) {
             calls.synchronize(call);
         }
+    }
+
+    /**
+     * Returns how many stanzas this one counts as. An IQ to another participant is copied to the output queue that all calls
+     * share, so it counts by its size.
+     */
+    private static int weight(Stanza stanza, Jid to) {
+        return stanza instanceof Iq && to.resource() != null
+                ? 1 + stanza.payload().length / FORWARDED_BYTES_PER_STANZA
+                : 1;
     }
 
     private static boolean isDeparture(Stanza stanza, String id) {

@@ -46,12 +46,17 @@ final class SenderLimiter {
 
     /** Counts a stanza, unless the limit is exhausted. */
     boolean tryAcquire(Jid sender, Limit limit) {
+        return tryAcquire(sender, limit, 1);
+    }
+
+    /** Counts a stanza as {@code weight} stanzas, unless the limit is exhausted. */
+    boolean tryAcquire(Jid sender, Limit limit, int weight) {
         if (isExhausted(sender, limit)) {
             return false;
         }
         long now = nanoTime.getAsLong();
         Key key = key(sender, limit);
-        fullAt.put(key, now + Math.max(0, fullAt.getOrDefault(key, now) - now) + limit.intervalNanos);
+        fullAt.put(key, now + Math.max(0, fullAt.getOrDefault(key, now) - now) + weight * limit.intervalNanos);
         if (fullAt.size() > MAX_TRACKED_ACCOUNTS) {
             fullAt.remove(fullAt.keySet().iterator().next());
         }

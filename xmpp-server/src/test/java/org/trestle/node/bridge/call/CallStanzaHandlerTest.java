@@ -115,6 +115,21 @@ final class CallStanzaHandlerTest {
     }
 
     @Test
+    void largeOffersOfOneParticipantCannotFillTheOutputQueue() {
+        call.join("owner");
+        call.join("bob");
+        String large = OFFER.replace("<content name='0'>", "<content name='0'>" + " ".repeat(60_000));
+        long forwardedBytes = 0;
+        for (int i = 0; i < 200; i++) {
+            forwardedBytes += call.iq("bob", "owner", large).stream()
+                    .mapToInt(stanza -> stanza.payload().length)
+                    .sum();
+        }
+        assertTrue(forwardedBytes > 500_000 && forwardedBytes < 1_200_000, "forwarded bytes: " + forwardedBytes);
+        assertEquals("none", condition(call.iq("owner", "bob", OFFER)));
+    }
+
+    @Test
     void outsidersCannotReachParticipants() {
         call.join("owner");
         assertEquals("not-acceptable", condition(call.iq("eve", "owner", OFFER)));
