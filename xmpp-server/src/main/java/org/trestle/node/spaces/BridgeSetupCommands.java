@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
+import java.util.UUID;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
@@ -139,8 +139,7 @@ public final class BridgeSetupCommands implements Capability {
             throw new ConsoleException(
                     "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
         }
-        ClusterStatus status = services.cluster().status();
-        String name = given != null ? given : defaultName(status);
+        String name = given != null ? given : defaultName(services.cluster().self());
         NewFile file = output == null ? null : request.terminal().create(output, request.has("--force"));
         CallBridge bridge = parts.callBridges().find(name);
         if (bridge == null) {
@@ -161,14 +160,12 @@ public final class BridgeSetupCommands implements Capability {
         return Confirmation.of(written + path, "start the bridge with: systemctl enable --now trestle-bridge");
     }
 
-    /** Each node's bridge has its own name, because only the newest connection of a name receives stanzas. */
-    private static String defaultName(ClusterStatus status) {
-        String node = status.peers().stream()
-                .filter(peer -> peer.id().equals(status.self()))
-                .map(ClusterStatus.Peer::name)
-                .findFirst()
-                .orElse("");
-        String name = "bridge-" + node.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
-        return name.substring(0, Math.min(name.length(), 63)).replaceAll("-+$", "");
+    /**
+     * Returns the name of this node's bridge. Each node needs its own, because only the newest connection of a name receives
+     * stanzas. Guests see the name in the JID of a call, so it must not reveal the host name.
+     */
+    private static String defaultName(NodeId node) {
+        UUID hash = UUID.nameUUIDFromBytes(node.value().getBytes(StandardCharsets.UTF_8));
+        return "bridge-" + hash.toString().substring(0, 8);
     }
 }
