@@ -105,14 +105,25 @@ async function join() {
 function showFailure(cause, number) {
   const why = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(why);
   const title = el('h1', {tabindex: '-1'}, t(`join.not.${why}`));
+  const checkLink = OF_NETWORK.includes(why) && relayCheckLink();
   fill(page, el('header', {class: 'top'}, brand('/join')), el('main', {class: 'failed'},
     el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${why}.why`))),
     el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: join}, t('join.again')),
       el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
-      OF_NETWORK.includes(why) && el('a', {class: 'button', href: '/relay-check'}, t('check-network'))),
+      checkLink),
     number && el('div', {class: 'case'}, el('span', {}, t('join.case'), ' ', el('b', {class: 'mono'}, el('bdi', {}, number))),
       el('button', {class: 'button little', type: 'button', onclick: () => copy(number)}, t('copy')))));
   title.focus();
+}
+
+/**
+ * Returns a link to the relay check that removes itself if that page is not served, as on an edge.
+ * @returns {HTMLElement}
+ */
+function relayCheckLink() {
+  const link = el('a', {class: 'button', href: '/relay-check'}, t('check-network'));
+  fetch('/relay-check').then(response => response.ok || link.remove(), () => link.remove());
+  return link;
 }
 
 // Leave explicitly, so that the other participants notice immediately.
