@@ -114,9 +114,11 @@ final class PackageIT {
 
         if (booted) {
             hostsASpace();
+            assertTrue(runInside("sh", "-c", "! trestle edge init 2>&1").contains("runs a node that is in use"));
             onlyAClusterMemberIsDrained();
             staysDownWithAWrongOption("trestle-turn", "turn.conf");
             staysDownWithAWrongOption("trestle", "trestle.conf");
+            becomesAnEdge();
         }
 
         runInside("dpkg", "-r", "trestle");
@@ -226,6 +228,21 @@ final class PackageIT {
         runInside("systemctl", "restart", "trestle");
         String restart = runInside("journalctl", "--unit", "trestle");
         assertTrue(restart.contains(refusal), restart);
+    }
+
+    /** Starts a node without data, as a new installation does, and replaces it with an edge in one command. */
+    private void becomesAnEdge() throws IOException, InterruptedException {
+        Files.writeString(machine.resolve("etc/trestle/trestle.conf"), "");
+        runInside("sh", "-c", "chmod a+r /etc/trestle/trestle.conf && mv /var/lib/trestle /var/lib/trestle.used");
+        runInside("systemctl", "restart", "trestle");
+
+        String output = runInside("trestle", "edge", "init", "--inner", "127.0.0.1");
+
+        assertTrue(output.contains(" 127.0.0.1 trestle-edge-"), output);
+        assertEquals("active\n", runInside("systemctl", "is-active", "trestle-edge"));
+        assertEquals("disabled\n", runInside("systemctl", "show", "--value", "--property", "UnitFileState", "trestle"));
+        assertEquals("root\n", runInside("stat", "--format", "%U", "/etc/trestle/edge.conf"));
+        runInside("sh", "-c", "rm -r /var/lib/trestle && mv /var/lib/trestle.used /var/lib/trestle");
     }
 
     private void staysDownWithAWrongOption(String unit, String file) throws IOException, InterruptedException {

@@ -57,6 +57,10 @@ final class EdgeLink {
     private boolean up;
     private boolean relaying;
     private boolean sentAccepting;
+
+    /** Only replies to heartbeats are processed, so an edge cannot cause frequent changes of the offered relays. */
+    private int unansweredHeartbeats;
+
     private long changedNanos = System.nanoTime();
     private long dialedNanos;
     private long heartbeatNanos;
@@ -192,8 +196,10 @@ final class EdgeLink {
                     edge.draining(),
                     parts.store().names(),
                     parts.credentials().get());
-            if (!source.equals(sentPolicy)) {
-                sentPolicy = source;
+            boolean changed = !source.equals(sentPolicy);
+            sentPolicy =
+                    source; // An equal snapshot also replaces the old one, so that the next comparison is by identity.
+            if (changed) {
                 send(new ControlMessage.Configure(new EdgePolicy(
                         source.members(),
                         source.draining(),
@@ -207,6 +213,7 @@ final class EdgeLink {
         if (accepting != sentAccepting || now - heartbeatNanos >= interval.toNanos()) {
             sentAccepting = accepting;
             heartbeatNanos = now;
+            unansweredHeartbeats++;
             send(new ControlMessage.Heartbeat(now, accepting));
         }
     }
@@ -226,7 +233,8 @@ final class EdgeLink {
             synchronize();
         } else if (!welcomed) {
             return;
-        } else if (message instanceof ControlMessage.HeartbeatReply reply) {
+        } else if (message instanceof ControlMessage.HeartbeatReply reply && unansweredHeartbeats > 0) {
+            unansweredHeartbeats--;
             heartbeatReply(reply);
         } else if (message instanceof ControlMessage.Open request) {
             data.dial(
@@ -278,6 +286,7 @@ final class EdgeLink {
         connection = null;
         welcomed = false;
         sentPolicy = null;
+        unansweredHeartbeats = 0;
         while (!statusRequests.isEmpty()) {
             statusRequests.remove().completeExceptionally(new ClosedChannelException());
         }
