@@ -22,7 +22,7 @@ final class LoginRateLimiterTest {
     private final LoginRateLimiter attempts = new LoginRateLimiter(LIMITS, () -> now);
 
     @Test
-    void anAddressHasThreeFailuresForAnAccountAndGetsOneBackEachMinute() {
+    void anAddressHasThreeFailuresPerAccountAndRegainsOneEachMinute() {
         for (int i = 0; i < 3; i++) {
             assertTrue(wrong("192.0.2.66", ALICE));
         }
@@ -46,7 +46,7 @@ final class LoginRateLimiterTest {
     }
 
     @Test
-    void rightPasswordsCostNothingAndForgiveMistakes() {
+    void correctPasswordsAreNotCountedAndClearFailures() {
         for (int i = 0; i < 1000; i++) {
             assertTrue(right("192.0.2.7", ALICE));
         }
@@ -84,7 +84,7 @@ final class LoginRateLimiterTest {
     }
 
     @Test
-    void aNetworkOfIpv6IsOneAddress() {
+    void anIpv6NetworkCountsAsOneAddressForFailedLogins() {
         for (int i = 0; i < 3; i++) {
             assertTrue(wrong("2001:db8:0:1::" + i, ALICE));
         }
@@ -93,7 +93,7 @@ final class LoginRateLimiterTest {
     }
 
     @Test
-    void manyAddressesThatGuessAtOneAccountHaveOneTryEachAndItsOwnerGetsIn() {
+    void distributedGuessingGetsOneAttemptPerAddressAndDoesNotLockOutTheOwner() {
         for (int i = 0; i < 9; i++) {
             assertTrue(wrong("192.0.2." + i, ALICE));
         }
