@@ -1,6 +1,6 @@
-// An administrator at a browser, one line of output for each thing that came true. Usage: node pages.mjs ADDRESS LEADER [DIRECTORY],
-// the password in the environment as PASSWORD; pictures go into the directory. With "-" for the leader it looks at a node that is
-// alone, and checks its relay. Else it says "KILL" when the leader is to be killed, and watches what becomes of it.
+// Uses the dashboard as an administrator, and prints one line for each step that passed. Usage: node pages.mjs ADDRESS LEADER
+// [DIRECTORY], with the password in the environment variable PASSWORD; screenshots are saved in DIRECTORY. If LEADER is "-", the
+// script checks a standalone node and its relay. Otherwise it prints "KILL" to have the leader killed, and checks the result.
 import { launch, visitor } from "./chromium.mjs";
 
 const [address, leader, pictures] = process.argv.slice(2);
@@ -11,27 +11,27 @@ const context = await visitor(browser, { viewport: SIZES.desktop });
 const page = await context.newPage();
 const mistakes = [];
 page.on("pageerror", (error) => mistakes.push(String(error)));
-page.on("dialog", (dialog) => mistakes.push(`a script of somebody else ran: ${dialog.message()}`));
+page.on("dialog", (dialog) => mistakes.push(`an injected script ran: ${dialog.message()}`));
 page.on("console", (line) => line.text().includes("Content Security Policy") && mistakes.push(line.text()));
 
 const done = (what) => console.log(`OK ${what}`);
 const title = (words) => page.getByRole("heading", { level: 1, name: words }).waitFor();
 
-/** In both sizes, light and dark. */
+/** Takes screenshots at desktop and phone width, in the light and the dark theme. */
 async function picture(name) {
   if (!pictures) return;
   for (const [size, viewport] of Object.entries(SIZES)) {
     for (const colorScheme of ["light", "dark"]) {
       await page.setViewportSize(viewport);
       await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-      await page.waitForTimeout(1500); // until all is drawn anew
+      await page.waitForTimeout(1500); // until the page is redrawn
       await page.screenshot({ path: `${pictures}/${name}-${size}-${colorScheme}.png` });
     }
   }
   await page.setViewportSize(SIZES.desktop);
 }
 
-/** Only the keyboard is used to get in. */
+/** Logs in with the keyboard only. */
 async function logIn() {
   await page.goto(address);
   await page.getByLabel("Name").waitFor();
@@ -57,14 +57,14 @@ async function visit() {
   console.log(`measured: first view ${loaded} bytes, painted after ${Math.round(view)} ms`);
 
   await page.locator(".log li").first().waitFor();
-  // People are there, a call bridge is not.
+  // The node has users but no call bridge.
   await page.locator(".steps .done").filter({ hasText: "Add users" }).waitFor();
   await page.locator(".steps .next").getByRole("link", { name: "Add a call bridge" }).waitFor();
   await picture("dashboard");
   done("dashboard");
 
   await page.getByRole("link", { name: "Doctor" }).click();
-  // Whether people find this node depends on the resolvers of the machine; its relay has no public address.
+  // Whether users find this node depends on the resolvers of the machine; its relay has no public address.
   await page.locator(".questions li").filter({ hasText: "Can users log in?" }).waitFor();
   await page.locator(".questions li").filter({ hasText: "Is media from outside relayed? not verified" }).waitFor();
   await picture("doctor");
@@ -84,7 +84,7 @@ async function visit() {
   await title("Calls will work here");
   await page.getByRole("button", { name: "Check again" }).waitFor();
   const ways = await page.locator(".tracks li:not(.range)").allInnerTexts();
-  if (ways.length < 3 || !ways.every((way) => way.includes("open"))) throw new Error(`not all ways are open: ${ways.join("; ")}`);
+  if (ways.length < 3 || !ways.every((way) => way.includes("open"))) throw new Error(`not all transports are open: ${ways.join("; ")}`);
   await page.locator(".range").filter({ hasText: "not verified" }).waitFor();
   await page.getByText("This browser is inside the firewall").waitFor();
   await picture("relay-check");
@@ -104,14 +104,14 @@ async function watch() {
   await picture("leader-lost");
   done("another leader");
 
-  // What ends something is asked again, and closed until the name is typed.
+  // A destructive command needs confirmation: its button is disabled until the name is typed.
   await page.goto(`${address}#/do/xmpp/cluster/remove?node=${leader}`);
   await page.getByRole("button", { name: "Run", exact: true }).click();
   const go = page.getByRole("button", { name: "Run xmpp cluster remove" });
   await go.waitFor();
   if (await go.isEnabled()) throw new Error("a node is removed without its name");
   await page.getByLabel(`Type ${leader} to confirm`).fill(leader);
-  if (!(await go.isEnabled())) throw new Error("the right name does not open the button");
+  if (!(await go.isEnabled())) throw new Error("the correct name does not enable the button");
   await picture("remove");
   await go.click();
   await page.getByText("is no longer a member").waitFor();

@@ -176,7 +176,7 @@ final class ConversationIT {
     }
 
     @Test
-    void messagesGoBetweenPeopleOnDifferentNodes() throws Exception {
+    void usersChatAcrossTheCluster() throws Exception {
         TestClient alice = closing.add(TestClient.login(cluster.node(1), "alice", "alice's password", "one"));
         TestClient bob = closing.add(TestClient.login(cluster.node(3), "bob", "bob's password", "three"));
         alice.message(bob.jid(), "to the full Jid");

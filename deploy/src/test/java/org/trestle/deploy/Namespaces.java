@@ -116,7 +116,7 @@ final class Namespaces implements AutoCloseable {
             Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
         }
         if (!reachable(3)) {
-            throw new IOException("the bridge between the namespaces lets nothing through");
+            throw new IOException("the bridge between the namespaces forwards no packets");
         }
     }
 

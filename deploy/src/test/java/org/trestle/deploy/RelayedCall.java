@@ -98,7 +98,7 @@ public final class RelayedCall implements AutoCloseable {
         in.readFully(body);
         StunMessage answer = new StunMessage();
         if (!answer.read(Unpooled.wrappedBuffer(header, body).copy())) {
-            throw new IOException("the answer is no STUN");
+            throw new IOException("the response is not a STUN message");
         }
         return answer;
     }

@@ -29,7 +29,7 @@ public final class Shell {
         String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (!process.waitFor(60, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new IOException(String.join(" ", command) + " does not end");
+            throw new IOException(String.join(" ", command) + " does not exit");
         }
         return new Result(process.exitValue(), text);
     }

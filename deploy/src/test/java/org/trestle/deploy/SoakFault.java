@@ -29,7 +29,7 @@ enum SoakFault {
             node.start();
         }
     },
-    FREEZE("a node does nothing for a while") {
+    FREEZE("a node is paused for a while") {
         @Override
         void apply(Environment scene) throws IOException, InterruptedException {
             NodeProcess node = scene.any();
@@ -38,7 +38,7 @@ enum SoakFault {
             node.thaw();
         }
     },
-    CUT("a node is cut off for a while") {
+    CUT("a node is partitioned for a while") {
         @Override
         void apply(Environment scene) throws IOException, InterruptedException {
             int number = scene.cluster().nodes().indexOf(scene.any()) + 1;

@@ -141,7 +141,7 @@ final class SoakIT {
         MessageTracker.Count count = letters.count();
         System.out.printf(
                 Locale.ROOT,
-                "soak: %s; whole again after %d ms; messages so far %d, not accounted for yet %d%n",
+                "soak: %s; recovered after %d ms; messages so far %d, not accounted for yet %d%n",
                 mishap.description(),
                 millis,
                 count.written(),

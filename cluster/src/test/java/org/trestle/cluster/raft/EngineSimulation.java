@@ -88,7 +88,7 @@ public final class EngineSimulation {
             }
             join();
         }
-        serve("after the beginning");
+        serve("after startup");
         for (int i = 0; i < 4; i++) {
             trouble();
         }
@@ -153,7 +153,7 @@ public final class EngineSimulation {
             }
         }
         heal();
-        serve("after trouble");
+        serve("after a fault");
         checkStableLeader();
     }
 

@@ -39,7 +39,7 @@ final class MemoryCommands {
             return CompletableFuture.failedFuture(new ClusterUnavailableException(
                     log.closed()
                             ? "the log is closed: nothing was written"
-                            : "too much is waiting: nothing was written"));
+                            : "the queue is full: nothing was written"));
         }
         Request request = request();
         pending += command.length;

@@ -72,7 +72,7 @@ final class SimPeer implements PeerTransport {
         if (peer == null || network.rejects(self, to)) {
             if (network.reaches(self, to) || network.rejects(self, to)) {
                 process.after(network.delay(), () -> {
-                    fail(answer, Kind.REFUSED, "nobody listens at " + book.get(to));
+                    fail(answer, Kind.REFUSED, "nothing listens at " + book.get(to));
                     refused(to);
                 });
             }
@@ -90,7 +90,7 @@ final class SimPeer implements PeerTransport {
         }
         heard(from.self);
         if (handler == null) {
-            reply(from, subject, body, () -> fail(answer, Kind.FAILED, self + " knows no " + subject));
+            reply(from, subject, body, () -> fail(answer, Kind.FAILED, self + " has no handler for " + subject));
             return;
         }
         handler.apply(from.self, body)

@@ -36,13 +36,13 @@ final class ReadersTest {
             }
             Binding desk = machine.state.sessions().binding("alice@x", "desk");
             if (desk == null) {
-                wrong.set("nobody has the desk, though each bind only replaced the one before");
+                wrong.set("the resource is unbound, although each bind only replaced the previous one");
             }
             if (machine.state.sessions().bindings("alice@x").stream()
                             .filter(binding -> binding.resource().equals("desk"))
                             .count()
                     > 1) {
-                wrong.set("two have the desk");
+                wrong.set("the resource is bound twice");
             }
         }
     }

@@ -103,7 +103,7 @@ public final class TransportMeasurement {
         if (!done.await(100, TimeUnit.SECONDS)) {
             throw new IllegalStateException("a request failed");
         }
-        print(window + " requests under way", count, begin, cpu);
+        print(window + " requests in flight", count, begin, cpu);
     }
 
     private static void tells(NettyTransport a, NettyTransport b, EventLoop loop, int count, int size, int perTurn)
@@ -144,7 +144,7 @@ public final class TransportMeasurement {
             }
         });
         done.await();
-        print("messages of " + size + " bytes, " + perTurn + " a turn", count, begin, cpu);
+        print("messages of " + size + " bytes, " + perTurn + " per iteration", count, begin, cpu);
     }
 
     private static void print(String what, int count, long begin, long cpu) {

@@ -104,7 +104,7 @@ final class LoginRateLimiterTest {
         assertTrue(right("198.51.100.7", ALICE));
         assertTrue(right("198.51.100.7", ALICE));
         pass(Duration.ofMinutes(10));
-        assertTrue(wrong("192.0.2.66", ALICE), "the storm is over, however many there were");
+        assertTrue(wrong("192.0.2.66", ALICE), "the limit is lifted regardless of the number of attempts");
         assertTrue(wrong("192.0.2.66", ALICE));
     }
 
