@@ -42,7 +42,8 @@ final class AnonymousLoginLimiterTest {
             assertFalse(from("192.0.2.6"));
         }
         assertEquals(9, logins.refusedByNodeLimit());
-        assertEquals(0, logins.refusedAddresses(), "a login refused by the node's limit does not count against its address");
+        assertEquals(
+                0, logins.refusedAddresses(), "a login refused by the node's limit does not count against its address");
         now += Duration.ofSeconds(10).toNanos();
         assertTrue(from("192.0.2.6"));
         assertFalse(from("192.0.2.6"));
