@@ -161,6 +161,29 @@ final class ExtDiscoTest {
     }
 
     @Test
+    void aChangeDuringARoundOfPushesWaitsForItsEnd() throws Exception {
+        int batchSize = 200;
+        Peer bridge = cluster.node(0).component("cb1");
+        for (int i = 0; i <= batchSize; i++) {
+            Jid from = Jid.of("call" + i + "@" + bridge.jid.domain());
+            bridge.send(Iq.of(Iq.Type.GET, from, Jid.of(TestCluster.DOMAIN), "q" + i, services()));
+            bridge.expectIq(Iq.Type.RESULT, "q" + i);
+        }
+        cluster.services.are(OTHER);
+        cluster.timers.advance(Duration.ofMillis(200));
+        for (int i = 0; i < batchSize; i++) {
+            bridge.expect();
+        }
+        cluster.services.are(STUN);
+        cluster.timers.advance(Duration.ofMillis(20));
+        bridge.expect();
+        // The coalescing delay of 200 ms starts with the last batch, not with the change.
+        cluster.timers.advance(Duration.ofMillis(190));
+        bridge.expectNothing();
+        assertEquals("stun", pushed(bridge).get(0).attribute("type"));
+    }
+
+    @Test
     void anEndedSessionGetsNoPushes() throws Exception {
         Peer alice = cluster.node(0).client("alice", "tablet");
         alice.send(request("1", services()));

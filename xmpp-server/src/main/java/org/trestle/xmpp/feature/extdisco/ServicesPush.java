@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.ExternalServices;
@@ -51,6 +52,13 @@ final class ServicesPush {
     private final ExternalServices services;
     private final Map<Jid, Subscriber> subscribers = new ConcurrentHashMap<>();
     private final AtomicBoolean pending = new AtomicBoolean();
+
+    /**
+     * Set from the moment a round of pushes is scheduled until its last batch is sent. Each round holds a list of all
+     * subscribers, so rounds must not overlap, however often an edge's relay appears and disappears.
+     */
+    private final AtomicBoolean active = new AtomicBoolean();
+
     private final AtomicLong pushes = new AtomicLong();
     private volatile Set<Service> announced;
 
@@ -96,12 +104,30 @@ final class ServicesPush {
 
     /** Schedules a push, because the services have changed. Thread-safe. */
     void changed() {
-        if (pending.compareAndSet(false, true)) {
-            context.services().timers().after(COALESCE_DELAY, this::pushChanges);
+        pending.set(true);
+        scheduleIfPending();
+    }
+
+    private void scheduleIfPending() {
+        if (pending.get() && active.compareAndSet(false, true)) {
+            context.services().timers().after(COALESCE_DELAY, () -> runStep(this::pushChanges));
         }
     }
 
-    private void pushChanges() {
+    /** Runs a step that returns whether it has scheduled another one. Otherwise, or if the step fails, the round ends. */
+    private void runStep(BooleanSupplier step) {
+        boolean continues = false;
+        try {
+            continues = step.getAsBoolean();
+        } finally {
+            if (!continues) {
+                active.set(false);
+                scheduleIfPending();
+            }
+        }
+    }
+
+    private boolean pushChanges() {
         pending.set(false);
         List<Service> now = services.services();
         Set<Service> before = announced;
@@ -117,16 +143,18 @@ final class ServicesPush {
                 same ? now.stream().filter(ServiceElements::restricted).toList() : List.of());
         Set<Jid> connected = connected();
         subscribers.keySet().removeIf(jid -> !isConnected(jid, connected));
-        pushBatch(new ArrayDeque<>(subscribers.values()), changes);
+        return pushBatch(new ArrayDeque<>(subscribers.values()), changes);
     }
 
-    private void pushBatch(Deque<Subscriber> waiting, Changes changes) {
+    private boolean pushBatch(Deque<Subscriber> waiting, Changes changes) {
         for (int i = 0; i < BATCH_SIZE && !waiting.isEmpty(); i++) {
             push(waiting.remove(), changes);
         }
-        if (!waiting.isEmpty()) {
-            context.services().timers().after(BATCH_DELAY, () -> pushBatch(waiting, changes));
+        if (waiting.isEmpty()) {
+            return false;
         }
+        context.services().timers().after(BATCH_DELAY, () -> runStep(() -> pushBatch(waiting, changes)));
+        return true;
     }
 
     private void push(Subscriber asked, Changes changes) {
