@@ -11,6 +11,7 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 import org.trestle.node.pki.DomainCertificateRenewer;
+import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.HostedDomain;
 
 /**
@@ -19,9 +20,19 @@ import org.trestle.node.settings.HostedDomain;
  * @param name the name in lower-case ASCII, or the address
  * @param identity the key and certificate, which stay on the nodes
  * @param generated whether the certificate is a self-signed one that applies only while the node's certificate lacks the name
+ * @param complete whether the operator's files contained the root of the chain, which is not stored
  */
-public record PublishedName(String name, HostedDomain.Identity identity, boolean generated) {
+public record PublishedName(String name, HostedDomain.Identity identity, boolean generated, boolean complete) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** Returns a name with the operator's certificate. */
+    public static PublishedName of(String name, ServerIdentity given) {
+        return new PublishedName(
+                name,
+                DomainCertificateRenewer.pack(given, given.keyFile(), given.certificateFile(), given.bundleFile()),
+                false,
+                !given.open());
+    }
 
     /** Returns a name for which the operator has no certificate. */
     public static PublishedName withGeneratedCertificate(String name, Instant now, SecureRandom random) {
@@ -32,7 +43,20 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
         return new PublishedName(
                 name,
                 DomainCertificateRenewer.pack(identity, identity.keyFile(), identity.certificateFile(), null),
+                true,
                 true);
+    }
+
+    /** Parses the key and the certificate. */
+    public ServerIdentity unpack(Instant now) throws PkiException {
+        ServerIdentity stored = DomainCertificateRenewer.unpack(identity, now);
+        return new ServerIdentity(
+                stored.key(),
+                stored.chain(),
+                stored.keyFile(),
+                stored.certificateFile(),
+                stored.bundleFile(),
+                !complete);
     }
 
     public boolean isAddress() {
@@ -42,6 +66,7 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
     byte[] encode() {
         return FORMAT.write(out -> {
             out.writeBoolean(generated);
+            out.writeBoolean(complete);
             ByteFormat.bytes(out, new HostedDomain(name, identity).encode());
         });
     }
@@ -49,12 +74,13 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
     static PublishedName decode(Row row) {
         return FORMAT.read(row.value(), in -> {
             boolean generated = in.readBoolean();
+            boolean complete = in.readBoolean();
             HostedDomain.Identity identity =
                     HostedDomain.decode(row.key(), ByteFormat.bytes(in)).identity();
             if (identity == null) {
                 throw new IOException("its certificate has an unknown format");
             }
-            return new PublishedName(row.key(), identity, generated);
+            return new PublishedName(row.key(), identity, generated, complete);
         });
     }
 }

@@ -287,7 +287,7 @@ public final class EdgeCommands {
                                 identity == null
                                         ? PublishedName.withGeneratedCertificate(
                                                 name, parts.clock().get(), parts.random())
-                                        : new PublishedName(name, identity.packed(), false)));
+                                        : PublishedName.of(name, identity.identity())));
         parts.certificates().reload();
         ServerIdentity presented = parts.certificates().byName().get(name);
         if (presented != null && CertificateChain.isRoot(presented.certificate())) {

@@ -133,7 +133,8 @@ final class RelayFindings {
                 .ifPresent(
                         refusals -> found.add(
                                 new Finding(
-                                        Layer.LOGIN,
+                                        Layer.SERVICE, // A client is failing now, which outranks the standing
+                                        // warnings about certificates.
                                         Set.of(),
                                         "the relay of " + name + " has refused credentials (error 401, "
                                                 + refusals.activity().label() + "), "

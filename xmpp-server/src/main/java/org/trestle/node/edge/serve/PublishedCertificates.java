@@ -15,7 +15,6 @@ import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
 import org.trestle.node.pki.CertificateExpiryTracker;
 import org.trestle.node.pki.CertificateProblem;
-import org.trestle.node.pki.DomainCertificateRenewer;
 import org.trestle.node.pki.PkiException;
 
 /**
@@ -82,7 +81,7 @@ public final class PublishedCertificates {
             return ofNode;
         }
         try {
-            return DomainCertificateRenewer.unpack(published.identity(), clock.get());
+            return published.unpack(clock.get());
         } catch (PkiException unusable) {
             log.warn(
                     "the certificate of the published name {} cannot be used, so the node's certificate is presented: {}",
