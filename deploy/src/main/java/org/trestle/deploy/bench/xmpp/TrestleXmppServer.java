@@ -21,6 +21,7 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
     private static final int CLUSTER = 25290;
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
+    private final String name;
     private final Path distribution;
     private final Path directory;
     private final List<ServerProcess> nodes;
@@ -29,6 +30,12 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
 
     /** @param nodes the number of nodes, from 1 to 3 */
     TrestleXmppServer(Path distribution, Path directory, int nodes, boolean allTraffic) {
+        this(nameOf(nodes), distribution, directory, nodes, allTraffic);
+    }
+
+    /** @param name the heading of this server's column in the results */
+    TrestleXmppServer(String name, Path distribution, Path directory, int nodes, boolean allTraffic) {
+        this.name = name;
         this.allTraffic = allTraffic;
         this.distribution = distribution;
         this.directory = directory;
@@ -37,7 +44,11 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
 
     @Override
     public String name() {
-        return switch (nodes.size()) {
+        return name;
+    }
+
+    private static String nameOf(int nodes) {
+        return switch (nodes) {
             case 1 -> XmppBench.OURS;
             case 2 -> XmppBench.OURS_ON_TWO;
             default -> XmppBench.OURS_ON_THREE;
@@ -68,8 +79,8 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
             runCommand(i, "", "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         StringBuilder users = new StringBuilder();
-        for (String name : XmppBenchmarkServer.accounts()) {
-            users.append("%s@%s,%s%n".formatted(name, DOMAIN, PASSWORD));
+        for (String account : XmppBenchmarkServer.accounts()) {
+            users.append("%s@%s,%s%n".formatted(account, DOMAIN, PASSWORD));
         }
         Path csv = directory.resolve("users.csv");
         Files.writeString(csv, users);

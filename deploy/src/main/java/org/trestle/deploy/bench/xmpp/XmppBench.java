@@ -1,5 +1,6 @@
 package org.trestle.deploy.bench.xmpp;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ public final class XmppBench {
     static final String OURS = "Trestle";
     static final String OURS_ON_TWO = "Trestle, two nodes";
     static final String OURS_ON_THREE = "Trestle, three nodes";
+    static final String BASELINE = "Baseline, three nodes";
 
     private static final String TITLE = "XMPP benchmark: server CPU and memory";
 
@@ -32,6 +34,7 @@ public final class XmppBench {
               --rounds N     number of measurements per server (default 3)
               --seconds N    duration of each measurement (default 4)
               --alone        measure only Trestle, without Prosody and ejabberd
+              --baseline DIR also measure three nodes of the distribution in DIR, such as an earlier build
               --two-nodes    run all traffic and login workloads on two nodes too, not only client-to-client traffic
               --name NAME    base name of the output files (default xmpp)
               --only WORDS   run only the workloads whose titles contain these words
@@ -49,6 +52,7 @@ public final class XmppBench {
         private boolean peers = true;
         private boolean twoNodes;
         private boolean redraw;
+        private @Nullable Path baseline;
         private String name = "xmpp";
         private Path output = Path.of("docs/bench");
         private final List<String> only = new ArrayList<>();
@@ -62,6 +66,7 @@ public final class XmppBench {
                     case "--rounds" -> rounds = Integer.parseInt(rest.next());
                     case "--seconds" -> seconds = Integer.parseInt(rest.next());
                     case "--alone" -> peers = false;
+                    case "--baseline" -> baseline = Path.of(rest.next()).toAbsolutePath();
                     case "--two-nodes" -> twoNodes = true;
                     case "--redraw" -> redraw = true;
                     case "--name" -> name = rest.next();
@@ -109,6 +114,9 @@ public final class XmppBench {
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("trestle"), 1, true));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("two"), 2, options.twoNodes));
         servers.add(new TrestleXmppServer(distribution, scratch.resolve("three"), 3, false));
+        if (options.baseline != null) {
+            servers.add(new TrestleXmppServer(BASELINE, options.baseline, scratch.resolve("baseline"), 3, false));
+        }
         if (options.peers) {
             servers.add(new ProsodyServer(scratch.resolve("prosody")));
             servers.add(new EjabberdServer(scratch.resolve("ejabberd")));
