@@ -17,10 +17,10 @@ public enum Resource {
     STATE_ACCOUNTS(Unit.BYTES, "accounts and guests", Remedy.FEWER_ACCOUNTS),
     STATE_SETTINGS(Unit.BYTES, "settings and secrets", "remove settings that are not needed, or " + Remedy.MORE_HEAP),
     STATE_ROOMS(Unit.BYTES, "rooms", Remedy.FEWER_ROOMS),
-    ROOMS_ANONYMOUS(Unit.BYTES, "anonymous users and guests in rooms", Remedy.FEWER_ROOMS),
+    ROOMS_ANONYMOUS(Unit.BYTES, "room state of anonymous users and guests", Remedy.FEWER_ROOMS),
     ROOMS_MEETINGS(Unit.BYTES, "the rooms of Jitsi meetings", Remedy.FEWER_ROOMS),
-    ROOMS_ACCOUNTS(Unit.BYTES, "accounts in rooms", Remedy.FEWER_ROOMS),
-    ROOMS_RESERVED(Unit.BYTES, "call bridges and Jitsi services in rooms", Remedy.FEWER_ROOMS),
+    ROOMS_ACCOUNTS(Unit.BYTES, "room state of accounts", Remedy.FEWER_ROOMS),
+    ROOMS_RESERVED(Unit.BYTES, "room state of call bridges and Jitsi services", Remedy.FEWER_ROOMS),
     ROOM_REQUESTS(
             Unit.BYTES,
             "requests to rooms that await a commit",

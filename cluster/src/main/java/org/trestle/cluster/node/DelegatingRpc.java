@@ -36,7 +36,8 @@ final class DelegatingRpc implements NodeRpc {
     public CompletionStage<byte[]> call(NodeId node, String subject, byte[] request) {
         PeerTransport transport = current;
         return transport == null
-                ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node is changing its cluster"))
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("this node is joining or leaving a cluster"))
                 : transport.request(node, PREFIX + subject, request, TIMEOUT);
     }
 

@@ -20,8 +20,8 @@ final class NoLog implements ReplicatedLog {
     private NoLog() {}
 
     private static <T> CompletionStage<T> none() {
-        return CompletableFuture.failedFuture(new ClusterUnavailableException(
-                "this node is changing its cluster at this moment; nothing was written"));
+        return CompletableFuture.failedFuture(
+                new ClusterUnavailableException("this node is joining or leaving a cluster; nothing was written"));
     }
 
     @Override

@@ -136,7 +136,8 @@ final class NodeHost implements MembershipHost {
     private CompletionStage<Void> whileMember(Function<LocalMember, CompletionStage<Void>> task) {
         LocalMember now = present;
         return now == null
-                ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node is changing its cluster"))
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("this node is joining or leaving a cluster"))
                 : task.apply(now);
     }
 
@@ -216,7 +217,8 @@ final class NodeHost implements MembershipHost {
     public CompletionStage<byte[]> ask(NodeId member, String subject, byte[] body) {
         LocalMember now = present;
         return now == null
-                ? CompletableFuture.failedFuture(new ClusterUnavailableException("this node is changing its cluster"))
+                ? CompletableFuture.failedFuture(
+                        new ClusterUnavailableException("this node is joining or leaving a cluster"))
                 : now.transport().request(member, subject, body, REQUEST_TIMEOUT);
     }
 

@@ -209,7 +209,9 @@ public final class TurnCredentialCommands {
     private Confirmation revoke(Request request) throws ConsoleException {
         String name = named(request);
         if (shared().credentials().users().containsKey(LongTermKey.opaque(name))) {
-            throw new ConsoleException(name + " is a user with a password; type \"turn credentials del " + name + "\"");
+            throw new ConsoleException(name
+                    + " has a static password, which cannot be revoked; to remove the user, type \"turn credentials del "
+                    + name + "\"");
         }
         String client = normalizedJid(name);
         done(shared().revoke(name));

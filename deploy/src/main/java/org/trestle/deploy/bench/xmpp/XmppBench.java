@@ -1,12 +1,12 @@
 package org.trestle.deploy.bench.xmpp;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;

@@ -131,7 +131,7 @@ final class TokenVerifier {
             return wrongAlgorithm(header, "the key is for " + String.join(", ", new SigningKeys(named).algorithms()));
         }
         if (candidates.size() > MAX_KEYS_TRIED) {
-            return NO_KEY_ID + ", and more than " + MAX_KEYS_TRIED + " keys could fit";
+            return NO_KEY_ID + ", and more than " + MAX_KEYS_TRIED + " keys would have to be tried";
         }
         for (SigningKey key : candidates) {
             String reason = verifySignatureAndClaims(settings, token, header, key.key());
