@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
 
   <name>Trestle</name>
-  <description>An XMPP server that stays up, for people who run conferencing.</description>
+  <description>A highly available XMPP server for conferencing.</description>
 
   <licenses>
     <license>
