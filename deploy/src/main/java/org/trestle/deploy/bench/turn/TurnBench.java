@@ -7,6 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 

@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.turn;
+package org.trestle.deploy.bench;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -6,12 +6,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Describes the benchmark host for the results page. */
-final class HostDescription {
+public final class HostDescription {
 
     private HostDescription() {}
 
     /** Returns a description such as "2 cores of AMD EPYC 7763, Linux 6.18". */
-    static String describe() throws IOException {
+    public static String describe() throws IOException {
         List<String> lines = Files.readAllLines(Path.of("/proc/cpuinfo"));
         String model = lines.stream()
                 .filter(line -> line.startsWith("model name"))
