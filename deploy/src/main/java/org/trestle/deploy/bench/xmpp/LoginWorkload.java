@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench.xmpp;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +73,12 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
     static List<LoadStream> logins(
             XmppLoad load, XmppBenchmarkServer server, ClientTransport transport, int count, String resource)
             throws IOException {
+        return logins(load, transport.to(server), transport, count, resource);
+    }
+
+    static List<LoadStream> logins(
+            XmppLoad load, InetSocketAddress address, ClientTransport transport, int count, String resource)
+            throws IOException {
         ExecutorService threads = Executors.newFixedThreadPool(CONCURRENCY);
         try {
             AtomicInteger next = new AtomicInteger();
@@ -83,10 +90,7 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
                             for (int n = next.getAndIncrement(); n < count; n = next.getAndIncrement()) {
                                 try {
                                     streams.add(load.login(
-                                            transport.to(server),
-                                            transport,
-                                            "u" + n % XmppBenchmarkServer.USERS,
-                                            resource + n));
+                                            address, transport, "u" + n % XmppBenchmarkServer.USERS, resource + n));
                                 } catch (IOException failed) {
                                     throw new java.io.UncheckedIOException(failed);
                                 }

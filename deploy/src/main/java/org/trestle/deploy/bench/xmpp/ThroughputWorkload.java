@@ -211,7 +211,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         return "u" + number + "@" + XmppBenchmarkServer.DOMAIN + "/" + resource;
     }
 
-    private static String message(String from, String to) {
+    static String message(String from, String to) {
         return "<message" + (from.isEmpty() ? "" : " from='" + from + "'") + " to='" + to
                 + "' type='chat' id='m1'><body>" + BODY + "</body></message>";
     }

@@ -144,9 +144,18 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
         return "127.0.0." + (node + 1);
     }
 
+    /** Runs a command of the program {@code trestle} on the first node. */
+    void console(String... words) throws IOException {
+        runProgram("trestle", 0, "", words);
+    }
+
     private String runCommand(int node, String input, String... words) throws IOException {
+        return runProgram("xmpp", node, input, words);
+    }
+
+    private String runProgram(String program, int node, String input, String... words) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
-                distribution.resolve("bin/xmpp").toString(),
+                distribution.resolve("bin").resolve(program).toString(),
                 "--node",
                 data(node).toString());
         builder.command().addAll(List.of(words));

@@ -1,0 +1,281 @@
+package org.trestle.deploy.bench.xmpp;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.NoSuchElementException;
+import java.util.function.ToDoubleFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.HostDescription;
+import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.ServerProcess;
+
+/** Compares the CPU time per message of an edge with that of HAProxy, and measures the edge's memory per idle connection. */
+public final class EdgeBench {
+    private static final double MAX_CPU_RATIO = 1.5;
+    private static final double MAX_KIB_PER_CONNECTION = 16;
+    private static final int ROUND_SECONDS = 2;
+    private static final int SETTLE_SECONDS = 3;
+
+    /** The numbers of messages in flight per pair. With one, each message needs its own read and write. */
+    private static final List<Integer> WINDOWS = List.of(1, 10);
+
+    private static final String USAGE = """
+            usage: deploy/bench edge [OPTION]...
+              --connections N  idle connections (default 10000)
+              --warm-up N      seconds of messages through the edge before the measurement (default 20)
+              --rounds N       rounds of 12 s; the median is reported (default 5)
+              --page FILE      also write the result to FILE, such as docs/bench/edge.md
+            """;
+
+    private EdgeBench() {}
+
+    record Options(
+            int connections,
+            int warmUpSeconds,
+            int rounds,
+            @Nullable Path page) {
+        static Options of(List<String> words) {
+            int connections = 10_000;
+            int warmUp = 20;
+            int rounds = 5;
+            Path page = null;
+            for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
+                String word = rest.next();
+                switch (word) {
+                    case "--connections" -> connections = Integer.parseInt(rest.next());
+                    case "--warm-up" -> warmUp = Integer.parseInt(rest.next());
+                    case "--rounds" -> rounds = Integer.parseInt(rest.next());
+                    case "--page" -> page = Path.of(rest.next());
+                    default -> throw new IllegalArgumentException("there is no option " + word);
+                }
+            }
+            if (connections < 1 || warmUp < 1 || rounds < 1) {
+                throw new IllegalArgumentException("all numbers must be at least 1");
+            }
+            return new Options(connections, warmUp, rounds, page);
+        }
+    }
+
+    /** The rate and the CPU time per message of one round. */
+    record Round(double messagesPerSecond, double proxyMicros, double nodeMicros) {}
+
+    /** The rounds of the three paths for one number of messages in flight. */
+    record Comparison(int window, List<Round> direct, List<Round> haproxy, List<Round> edge) {
+        double ratio() {
+            return median(edge, Round::proxyMicros) / median(haproxy, Round::proxyMicros);
+        }
+    }
+
+    /** The resident memory of the edge before and after the idle clients have logged in. */
+    record Memory(int connections, long beforeBytes, long afterBytes) {
+        double kibPerConnection() {
+            return (afterBytes - beforeBytes) / 1024.0 / connections;
+        }
+    }
+
+    record Result(List<Comparison> comparisons, Memory memory) {
+        boolean meetsTargets() {
+            return memory.kibPerConnection() <= MAX_KIB_PER_CONNECTION
+                    && comparisons.stream().allMatch(each -> each.ratio() <= MAX_CPU_RATIO);
+        }
+    }
+
+    /** Arguments: the distribution, a directory for the servers' data, then the options. Exits with 1 if a target is missed. */
+    public static void main(String[] words) throws IOException {
+        Options options;
+        try {
+            options = Options.of(List.of(words).subList(2, words.length));
+        } catch (IllegalArgumentException | NoSuchElementException wrong) {
+            System.err.print("bench: " + (wrong.getMessage() == null ? "an option lacks its value" : wrong.getMessage())
+                    + "\n" + USAGE);
+            System.exit(2);
+            return;
+        }
+        Matcher haproxy = Pattern.compile("version ([\\d.]+)").matcher(ServerProcess.outputOrEmpty("haproxy", "-v"));
+        if (!haproxy.find()) {
+            System.err.println("bench: HAProxy is not installed; run \"deploy/bench --install\"");
+            System.exit(2);
+            return;
+        }
+        Result result = measure(Path.of(words[0]), Path.of(words[1]), options);
+        String conditions = String.format(
+                Locale.ROOT,
+                "Commit `%s` on %s, with Java %d and HAProxy %s. The edge had %d s of warm-up, and each figure is the median of %d rounds.",
+                ServerProcess.outputOrEmpty("git", "rev-parse", "--short=8", "HEAD"),
+                HostDescription.describe(),
+                Runtime.version().feature(),
+                haproxy.group(1),
+                options.warmUpSeconds,
+                options.rounds);
+        String page = page(result, conditions);
+        System.out.print(page);
+        if (options.page != null) {
+            Files.writeString(options.page, page);
+        }
+        System.exit(result.meetsTargets() ? 0 : 1);
+    }
+
+    private static Result measure(Path distribution, Path scratch, Options options) throws IOException {
+        TrestleXmppServer node = new TrestleXmppServer(distribution, scratch.resolve("node"), 1, true);
+        try (ForwardingProxy edge = new ForwardingProxy("127.0.0.4", node.clients());
+                ForwardingProxy haproxy = new ForwardingProxy("127.0.0.5", node.clients())) {
+            node.start();
+            edge.startEdge(distribution, scratch, node);
+            haproxy.startHaproxy(scratch);
+            Memory memory = idleMemory(edge, options.connections);
+            List<Comparison> comparisons = new ArrayList<>();
+            for (int window : WINDOWS) {
+                comparisons.add(compare(node, haproxy, edge, window, options));
+            }
+            return new Result(comparisons, memory);
+        } finally {
+            node.stop();
+        }
+    }
+
+    private static Memory idleMemory(ForwardingProxy edge, int connections) throws IOException {
+        try (XmppLoad load = new XmppLoad()) {
+            long before = ResourceUsage.of(edge.processes()).memoryBytes();
+            List<LoadStream> streams =
+                    LoginWorkload.logins(load, edge.clients(), ClientTransport.TLS, connections, "idle");
+            ThroughputWorkload.after(load, SETTLE_SECONDS);
+            long after = ResourceUsage.of(edge.processes()).memoryBytes();
+            if (!streams.stream().allMatch(stream -> stream.channel().isActive())) {
+                throw new IOException("an idle connection was closed during the measurement");
+            }
+            return new Memory(connections, before, after);
+        }
+    }
+
+    /** The paths take turns within each round, so that a change in the host's speed affects all of them. */
+    private static Comparison compare(
+            TrestleXmppServer node, ForwardingProxy haproxy, ForwardingProxy edge, int window, Options options)
+            throws IOException {
+        try (XmppLoad load = new XmppLoad()) {
+            List<WindowedFlow> direct = pairs(load, node.clients(), "direct", window);
+            List<WindowedFlow> proxied = pairs(load, haproxy.clients(), "haproxy", window);
+            List<WindowedFlow> tunnelled = pairs(load, edge.clients(), "edge", window);
+            int warmUp = Math.max(1, options.warmUpSeconds / WINDOWS.size());
+            round(load, tunnelled, warmUp, edge.processes(), node);
+            Comparison result = new Comparison(window, new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+            for (int i = 0; i < options.rounds; i++) {
+                result.direct.add(round(load, direct, ROUND_SECONDS, List.of(), node));
+                result.haproxy.add(round(load, proxied, ROUND_SECONDS, haproxy.processes(), node));
+                result.edge.add(round(load, tunnelled, ROUND_SECONDS, edge.processes(), node));
+            }
+            for (List<WindowedFlow> flows : List.of(direct, proxied, tunnelled)) {
+                ThroughputWorkload.awaitDelivery(load, flows);
+                ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::release));
+            }
+            return result;
+        }
+    }
+
+    private static List<WindowedFlow> pairs(XmppLoad load, InetSocketAddress address, String resource, int window)
+            throws IOException {
+        List<WindowedFlow> flows = new ArrayList<>();
+        for (int i = 0; i < ThroughputWorkload.PAIRS; i++) {
+            int recipient = ThroughputWorkload.PAIRS + i;
+            LoadStream sender = load.login(address, ClientTransport.TLS, "u" + i, resource);
+            LoadStream receiver = load.login(address, ClientTransport.TLS, "u" + recipient, resource);
+            WindowedFlow flow = new WindowedFlow(
+                    sender, ThroughputWorkload.message("", ThroughputWorkload.user(recipient, resource)), window, null);
+            receiver.count(flow::arrived);
+            flows.add(flow);
+        }
+        return flows;
+    }
+
+    private static Round round(
+            XmppLoad load, List<WindowedFlow> flows, int seconds, List<Long> proxy, TrestleXmppServer node)
+            throws IOException {
+        long receivedBefore = ThroughputWorkload.on(load, flows);
+        long proxyBefore = ResourceUsage.of(proxy).cpuMicros();
+        long nodeBefore = ResourceUsage.of(node.processes()).cpuMicros();
+        ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::open));
+        ThroughputWorkload.after(load, seconds);
+        ThroughputWorkload.on(load, () -> flows.forEach(WindowedFlow::stop));
+        double messages = ThroughputWorkload.on(load, flows) - receivedBefore;
+        if (messages == 0) {
+            throw new IOException("no message arrived within " + seconds + " s");
+        }
+        return new Round(
+                messages / seconds,
+                (ResourceUsage.of(proxy).cpuMicros() - proxyBefore) / messages,
+                (ResourceUsage.of(node.processes()).cpuMicros() - nodeBefore) / messages);
+    }
+
+    private static double median(List<Round> rounds, ToDoubleFunction<Round> value) {
+        return rounds.stream().mapToDouble(value).sorted().toArray()[rounds.size() / 2];
+    }
+
+    static String page(Result result, String conditions) {
+        StringBuilder rows = new StringBuilder();
+        for (Comparison each : result.comparisons) {
+            rows.append(row(each.window, "Direct", each.direct, ""))
+                    .append(row(each.window, "HAProxy", each.haproxy, ""))
+                    .append(row(
+                            each.window, "Edge", each.edge, verdict(each.ratio(), " times HAProxy", MAX_CPU_RATIO)));
+        }
+        Memory memory = result.memory;
+        return String.format(
+                Locale.ROOT,
+                """
+                # The cost of an edge
+
+                `deploy/bench edge --page docs/bench/edge.md` writes this page.
+
+                %s
+
+                ## CPU per message
+
+                One node serves 50 pairs of clients, which exchange messages of 64 bytes over TLS without resumption. Both clients of a pair
+                use the same path, so each message passes the proxy twice. HAProxy runs in TCP mode. The paths take turns of %d s. CPU time is
+                the user and system time of the process.
+
+                | In flight per pair | Path | Messages/s | Proxy, µs/message | Node, µs/message | Target |
+                |---|---|---|---|---|---|
+                %s
+                ## Memory per idle connection
+
+                The figure is the growth in resident memory of a new edge while clients log in through it. It includes the code that is loaded and
+                compiled meanwhile, but not the kernel's memory for the two sockets of each client.
+
+                | Connections | Before, MiB | After, MiB | Per connection |
+                |---|---|---|---|
+                | %,d | %d | %d | %s |
+                """,
+                conditions,
+                ROUND_SECONDS,
+                rows,
+                memory.connections,
+                memory.beforeBytes >> 20,
+                memory.afterBytes >> 20,
+                verdict(memory.kibPerConnection(), " KiB", MAX_KIB_PER_CONNECTION));
+    }
+
+    private static String row(int window, String path, List<Round> rounds, String verdict) {
+        return String.format(
+                Locale.ROOT,
+                "| %d | %s | %,.0f | %.2f | %.2f | %s |%n",
+                window,
+                path,
+                median(rounds, Round::messagesPerSecond),
+                median(rounds, Round::proxyMicros),
+                median(rounds, Round::nodeMicros),
+                verdict);
+    }
+
+    private static String verdict(double value, String unit, double limit) {
+        return String.format(
+                Locale.ROOT, "%.2f%s; at most %.1f: %s", value, unit, limit, value <= limit ? "met" : "**missed**");
+    }
+}
