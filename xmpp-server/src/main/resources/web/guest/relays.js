@@ -26,8 +26,10 @@ export function selectIceServers(answer) {
   const relays = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
   const [nearest, second] = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
   const tls = relays.filter(({type}) => type === 'turns').slice(0, 2);
-  const tcp = relays.find(({type, transport}) => type === 'turn' && transport === 'tcp');
-  return [nearest, second, tcp, ...tls].flatMap((each) => (each
+  const tcp = relays.filter(({type, transport}) => type === 'turn' && transport === 'tcp');
+  // Some networks allow only port 443, and TLS on that port requires a certificate that the browser trusts.
+  const shared = tcp.find(({port}) => port === '443');
+  return [...new Set([nearest, second, tcp[0], shared, ...tls])].flatMap((each) => (each
     ? [{urls: `${each.type}:${each.host}:${each.port}?transport=${each.transport}`, username: each.username, credential: each.credential}] : []));
 }
 
