@@ -1,13 +1,16 @@
 // An XMPP session that survives reconnects. It is resumed (XEP-0198) if possible, and otherwise started again.
-import {CLIENT, XmppError, withTimeout, STANZAS, Stream, xml} from './xmpp.js';
+import {openFirst} from './sockets.js';
+import {CLIENT, XmppError, withTimeout, STANZAS, Stream, TIMEOUT_MILLIS, xml} from './xmpp.js';
 
 const BIND = 'urn:ietf:params:xml:ns:xmpp-bind';
 const MANAGEMENT = 'urn:xmpp:sm:3';
 /** The resumption timeout in seconds. Other participants wait this long for a browser that has crashed. */
 const AWAY = 30;
-/** The idle time in milliseconds after which the server is considered dead. It is pinged before that. */
-const SILENCE = 20_000;
-const ASK = 5_000;
+const WATCH_MILLIS = 250;
+/** An acknowledgement is requested after this time without input, and at this interval while stanzas are unacknowledged. */
+const IDLE_MILLIS = 1_250, ACKNOWLEDGE_MILLIS = 5_000;
+/** If that request is unanswered for this long, the session moves as soon as another connection can be opened. */
+const SUSPECT_MILLIS = 1_500;
 /** How long to keep reconnecting, in milliseconds. */
 const LONGEST = 180_000;
 
@@ -38,6 +41,10 @@ export class Client extends EventTarget {
   /** The index of the current server. Reconnection starts with the next one. */
   #host = 0;
   #timer = 0;
+  /** When the last acknowledgement was requested. */
+  #requestedAt = 0;
+  /** The earliest time of the next attempt to replace a silent connection. */
+  #replaceAt = 0;
 
   /**
    * @param {string[]} hosts with their ports, nearest first
@@ -57,10 +64,9 @@ export class Client extends EventTarget {
     let why;
     for (const host of this.hosts) {
       try {
-        this.#host = this.hosts.indexOf(host);
-        await this.#connect(host);
+        await this.#connect(await openFirst([host], TIMEOUT_MILLIS));
         this.#known = true;
-        this.#timer = setInterval(() => this.#watch(), ASK);
+        this.#timer = setInterval(() => this.#watch(), WATCH_MILLIS);
         return;
       } catch (failed) {
         why ??= failed;
@@ -70,10 +76,16 @@ export class Client extends EventTarget {
     throw why;
   }
 
-  /** @param {string} host */
-  async #connect(host) {
-    const stream = new Stream(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${host}/xmpp-websocket`,
-      (element) => this.#came(element), () => this.#lost(stream));
+  /** Opens a socket to any server, beginning with the one after the current server. Resolves to null if none answers. */
+  #openNext() {
+    const next = this.#host + 1;
+    return openFirst([...this.hosts.slice(next), ...this.hosts.slice(0, next)], TIMEOUT_MILLIS).catch(() => null);
+  }
+
+  /** @param {{socket: WebSocket, host: string}} connection */
+  async #connect({socket, host}) {
+    this.#host = this.hosts.indexOf(host);
+    const stream = new Stream(socket, (element) => this.#came(element), () => this.#lost(stream));
     try {
       await stream.logIn(this.user, this.password);
       const resumed = this.#id ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#id, h: this.#taken})) : null;
@@ -106,22 +118,26 @@ export class Client extends EventTarget {
     if (this.#known) this.#tell('anew');
   }
 
-  /** @param {Stream} stream the closed stream */
-  async #lost(stream) {
+  /**
+   * @param {Stream} stream the closed or abandoned stream
+   * @param {{socket: WebSocket, host: string} | null} [replacement] a socket that is already open
+   */
+  async #lost(stream, replacement = null) {
     if (stream !== this.#stream) return;
     this.#stream = null;
     this.#tell('away');
     const end = performance.now() + LONGEST;
     for (let tries = 0; !this.#left && performance.now() < end; tries++) {
+      const connection = (tries ? null : replacement) ?? await this.#openNext();
       try {
-        this.#host = (this.#host + 1) % this.hosts.length;
-        return await this.#connect(this.hosts[this.#host]);
+        if (connection) return await this.#connect(connection);
+        tries += this.hosts.length - 1; // All servers have been tried.
       } catch (failed) {
         if (isOurs(failed)) break;
-        // Try each server once immediately, then back off.
-        const round = Math.floor((tries + 1) / this.hosts.length);
-        await new Promise((done) => setTimeout(done, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
       }
+      // Try each server once immediately, then back off.
+      const round = Math.floor((tries + 1) / this.hosts.length);
+      await new Promise((done) => setTimeout(done, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
     }
     if (!this.#left) this.#tell('over');
   }
@@ -130,9 +146,31 @@ export class Client extends EventTarget {
   #watch() {
     const stream = this.#stream;
     if (!stream || !this.#id) return;
-    const silent = performance.now() - stream.heard;
-    if (silent > SILENCE) stream.drop();
-    else if (silent > ASK || this.#sent.length) stream.send(xml('r', MANAGEMENT));
+    const now = performance.now(), sinceRequest = now - this.#requestedAt;
+    if (this.#requestedAt > stream.heard) {
+      if (sinceRequest > TIMEOUT_MILLIS) stream.drop();
+      else if (sinceRequest > SUSPECT_MILLIS && now > this.#replaceAt) this.#replaceIfSilent(stream);
+    } else if (now - stream.heard > IDLE_MILLIS || (this.#sent.length && sinceRequest > ACKNOWLEDGE_MILLIS)) {
+      this.#requestedAt = now;
+      stream.send(xml('r', MANAGEMENT));
+    }
+  }
+
+  /**
+   * Moves the session only if a new connection opens while the old one stays silent, so that a slow network does not interrupt it.
+   * @param {Stream} stream
+   */
+  async #replaceIfSilent(stream) {
+    const {heard} = stream;
+    this.#replaceAt = Infinity;
+    const replacement = await this.#openNext();
+    this.#replaceAt = performance.now() + SUSPECT_MILLIS;
+    if (replacement && stream === this.#stream && stream.heard === heard) {
+      this.#lost(stream, replacement);
+      stream.drop();
+    } else {
+      replacement?.socket.close();
+    }
   }
 
   /** @param {string} what */

@@ -50,14 +50,14 @@ export class Stream {
   heard = performance.now();
 
   /**
-   * @param {string} url
+   * @param {WebSocket} socket an open socket
    * @param {(stanza: Element) => void} take
    * @param {() => void} ended called once when the connection is lost
    */
-  constructor(url, take, ended) {
+  constructor(socket, take, ended) {
     this.take = take;
     this.ended = ended;
-    this.socket = new WebSocket(url, 'xmpp');
+    this.socket = socket;
     this.socket.addEventListener('message', (event) => this.#came(String(event.data)));
     this.socket.addEventListener('close', () => this.drop());
   }
@@ -68,10 +68,6 @@ export class Stream {
    */
   async logIn(user, password) {
     const [name, domain] = user.split('@');
-    await withTimeout(new Promise((done, failed) => {
-      this.socket.addEventListener('open', done, {once: true});
-      this.socket.addEventListener('close', () => failed(new Error('closed')), {once: true});
-    }));
     await this.#open(domain);
     const answer = await this.exchange(xml('auth', SASL, {mechanism: 'PLAIN'}, btoa(String.fromCharCode(...new TextEncoder().encode(`\0${name}\0${password}`)))));
     if (answer.localName !== 'success') throw new XmppError(answer.firstElementChild?.localName ?? 'not-authorized');
