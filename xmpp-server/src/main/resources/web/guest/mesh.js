@@ -123,6 +123,8 @@ export class MeshMedia {
    */
   #retry(jid, peer, millis) {
     setTimeout(() => {
+      // ICE fails briefly when a relay refuses the first candidates, and recovers when others arrive.
+      if (!['failed', 'closed'].includes(peer.state)) return;
       if (this.remote(jid) === peer && this.#context.people.get(jid)?.here) this.#open(jid, crypto.randomUUID(), true).call();
     }, millis);
   }
