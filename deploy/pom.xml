@@ -15,6 +15,9 @@
   <properties>
     <!-- A folder with the parts of Java for another kind of processor, whose archive a release then has, too. -->
     <jmods/>
+    <!-- The number of integration test classes that run at a time, and the JUnit tags that only deploy/edge-scenarios includes. -->
+    <it.forks>3</it.forks>
+    <it.excludedGroups>extended</it.excludedGroups>
   </properties>
 
   <dependencies>
@@ -249,7 +252,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <forkCount>3</forkCount>
+          <forkCount>${it.forks}</forkCount>
+          <excludedGroups>${it.excludedGroups}</excludedGroups>
           <runOrder>alphabetical</runOrder>
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
