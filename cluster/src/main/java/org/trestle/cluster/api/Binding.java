@@ -19,7 +19,7 @@ public record Binding(
         this(account, resource, node, session, attributes, index, false);
     }
 
-    /** Returns the same session on another node. */
+    /** Returns a copy of this binding for the same session on node {@code other}. */
     public Binding at(NodeId other, boolean waits) {
         return new Binding(account, resource, other, session, attributes, index, waits);
     }

@@ -10,8 +10,8 @@ public interface Cluster {
     int LEVEL_COMPONENT_RECEIPTS = 3;
 
     /**
-     * From this feature level on, a standby announces its availability, keeps sessions across its own epochs, and can
-     * be asked for a session more than once.
+     * From this feature level on, a standby announces that it accepts replicas, keeps the sessions that await
+     * resumption when it starts a new epoch, and can be asked for the same session more than once.
      */
     int LEVEL_DURABLE_STANDBY = 4;
 
@@ -52,9 +52,9 @@ public interface Cluster {
     boolean serving();
 
     /**
-     * Returns whether this node's lease is valid according to the clock. Unlike {@link #serving}, this is also false if
-     * the process was paused for longer than its lease and has not fenced itself yet. Other nodes may have taken over
-     * its sessions by then.
+     * Returns whether this node's lease is valid according to the clock. Unlike {@link #serving}, the result is also
+     * false if the process was paused for longer than its lease and has not fenced itself yet. After such a pause,
+     * other nodes may already have taken over this node's sessions.
      */
     default boolean hasValidLease() {
         return serving();

@@ -67,8 +67,8 @@ public interface Directory {
             String account, String resource, String session, byte[] attributes, @Nullable String replaceable);
 
     /**
-     * Moves a session to this node. The result is empty if the session has ended or, from feature level 5 on, if it is no
-     * longer where {@code from} says. Other nodes learn of the move shortly afterwards.
+     * Moves a session to this node. The result is empty if the session has ended or, from feature level 5 on, if its
+     * node or its waiting state no longer matches {@code from}. Other nodes learn of the move shortly afterwards.
      */
     default CompletionStage<Optional<Binding>> move(Binding from) {
         return CompletableFuture.completedFuture(Optional.empty());

@@ -74,6 +74,9 @@ public interface Membership {
     /** Returns the removed nodes that are still remembered, most recent first. */
     List<RemovedNode> removedNodes();
 
-    /** Installs a bundle of certificates (PEM) whose holders may join without a token, and be joined. */
+    /**
+     * Installs a bundle of certificates (PEM). A node that holds one of them may join this node's cluster without a
+     * token, and this node may join that node's cluster in the same way.
+     */
     CompletionStage<Void> trust(String bundle);
 }

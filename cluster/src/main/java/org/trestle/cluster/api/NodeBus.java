@@ -9,9 +9,12 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * Sends frames directly between nodes, preserving the order of all frames from one event loop to one node. An accepted
- * frame is either received once or returned to the sender. It is returned if the destination is declared lost before
- * acknowledging it, even if it had arrived, or if this node was fenced in the meantime, as soon as it serves again.
+ * Sends frames directly between nodes, preserving the order of all frames from one event loop to one node. A frame that
+ * the bus accepts is either received once or returned to the sender's {@link #onReturned} handler.
+ *
+ * <p>A frame is returned if its destination is declared lost before acknowledging it, even if the frame had arrived. It
+ * is also returned if this node is fenced before the acknowledgement arrives; in that case the handler receives it as
+ * soon as this node serves again.
  */
 public interface NodeBus {
 
@@ -25,7 +28,8 @@ public interface NodeBus {
          */
         CONGESTED,
         /**
-         * The frame was dropped because there is no link to the node or too much data is in flight. Notify the sender.
+         * The frame was dropped because there is no link to the node or too much data is in flight. The caller should
+         * report the failure to the originator of the frame's content.
          */
         UNREACHABLE
     }
@@ -88,8 +92,8 @@ public interface NodeBus {
     }
 
     /**
-     * Immediately returns the frames that the calling event loop sent to lost nodes, so that its next frames cannot
-     * overtake them. Otherwise they are returned shortly afterwards.
+     * Passes the frames that the calling event loop sent to lost nodes to the {@link #onReturned} handler immediately,
+     * so that the loop's next frames cannot overtake them. Without this call, they are returned shortly afterwards.
      */
     default void returnFramesNow() {}
 
@@ -116,8 +120,9 @@ public interface NodeBus {
     void receive(BiConsumer<NodeId, ByteBuf> receiver);
 
     /**
-     * Sets the only receiver of late frames, which are read after their sender was declared lost. Frames that were sent
-     * to that node have already been returned by then.
+     * Sets the only receiver of late frames, which are frames that this node reads after their sender was declared
+     * lost. By then, the frames that this node had sent to the lost node have already been passed to the
+     * {@link #onReturned} handler.
      */
     default void receiveLate(BiConsumer<NodeId, ByteBuf> receiver) {}
 

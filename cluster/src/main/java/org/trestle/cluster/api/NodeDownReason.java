@@ -1,8 +1,8 @@
 package org.trestle.cluster.api;
 
 /**
- * The reason why a node stopped serving. Certain causes are declared before inferred ones; if two reports differ, the
- * earlier constant wins.
+ * The reason why a node stopped serving. Causes that are known for certain are declared before those that are only
+ * inferred. If two reports about the same event differ, the constant that is declared first takes precedence.
  */
 public enum NodeDownReason {
     /** The node stopped because its disk was full. */

@@ -53,8 +53,8 @@ public interface StandbyAssignment {
     CompletionStage<Void> setAcceptsReplicas(boolean now);
 
     /**
-     * Whether this node can stop without leaving sessions unreplicated: every node that could have a standby other than
-     * this node has one, and has finished replicating to it.
+     * Returns whether this node can stop without leaving sessions unreplicated. That is the case if every node that
+     * could have a standby other than this node has such a standby and has finished replicating its sessions to it.
      */
     default boolean isDispensable() {
         return true;

@@ -6,8 +6,9 @@ public enum TableKind {
     CONFIGURATION,
 
     /**
-     * Live state that a new cluster can use, such as offline messages. A backup contains it and a restore writes it. A
-     * rollback leaves it unchanged, except that its rows follow an account or a room that is removed or restored.
+     * Runtime data that remains useful in a new cluster, such as offline messages. A backup contains it and a restore
+     * writes it. A rollback leaves it unchanged, except that the rows of an account or a room are removed or restored
+     * together with that account or room.
      */
     DURABLE_STATE,
 

@@ -35,8 +35,8 @@ public interface Tables {
     }
 
     /**
-     * Runs {@code committing} and batches the changes that it commits, because a log entry costs much more than a
-     * change.
+     * Runs {@code committing} and combines the changes that it commits into as few log entries as possible, because the
+     * cost of a log entry is much higher than that of one more change in it.
      */
     void batch(Runnable committing);
 

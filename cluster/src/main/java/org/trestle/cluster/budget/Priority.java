@@ -1,8 +1,9 @@
 package org.trestle.cluster.budget;
 
 /**
- * How far a consumer is trusted, from least to most. A consumer is admitted only while the total use of a budget stays
- * within the share of its priority, so the remainder is reserved for the higher priorities.
+ * How far a consumer is trusted, from least to most. Each priority has a percentage of a budget's limit, and a consumer
+ * is admitted only while the total use of the budget stays within that percentage. The rest of the budget is thereby
+ * reserved for the higher priorities.
  */
 public enum Priority {
     /** A peer that has not logged in. */

@@ -93,7 +93,10 @@ public enum Resource {
         this.remedy = remedy;
     }
 
-    /** Returns the value of the {@code budget} tag in metrics. It must not change once it has been released. */
+    /**
+     * Returns the value of the {@code budget} tag in metrics. The value must not change after it has been published in
+     * a release.
+     */
     public String id() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

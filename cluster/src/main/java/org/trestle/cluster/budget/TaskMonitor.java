@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a background task is failing. The task has an alarm from its first failure until its next success, so a
- * task must also report success when it finds that nothing is left to do. Thread-safe.
+ * Tracks whether a background task is failing. An alarm is active from the task's first failure until its next success,
+ * so a task must also report success when it finds that nothing is left to do. Thread-safe.
  */
 public final class TaskMonitor {
     public static final String FAILING_METER = "task.failing";

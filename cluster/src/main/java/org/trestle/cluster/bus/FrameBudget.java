@@ -41,8 +41,8 @@ final class FrameBudget {
     }
 
     /**
-     * Returns whether a queue may take another frame. A queue may hold no more than remains free, so the queues for a node that has
-     * failed cannot starve those for the other nodes.
+     * Returns whether a queue may take another frame. A queue may use at most as much memory as is still free in the
+     * budget, so the queues for a failed node cannot use up the memory that the queues for the other nodes need.
      */
     boolean admits(int bytes, long queuedBytes, int queuedFrames, Priority priority) {
         long queued = queuedBytes + (long) queuedFrames * OVERHEAD_BYTES;

@@ -15,8 +15,9 @@ record FrameHeader(long sender, long receiver, int lane, long number, boolean ur
     static final int LENGTH = 3 * Long.BYTES;
 
     /**
-     * Marks a second acknowledgement, which confirms that the output that these frames caused on the receiver has also
-     * reached its destinations. Older releases ignore it as an unknown lane.
+     * The bit in the lane field that marks a second acknowledgement. The first acknowledgement confirms that frames
+     * have arrived. The second confirms that the frames which the receiver sent as a result of them have been
+     * acknowledged too. Older releases treat a lane with this bit as unknown and ignore it.
      */
     static final int PASSED = 1 << 15;
 

@@ -34,8 +34,8 @@ public final class HeldFrameStore {
     private final Path file;
 
     /**
-     * The file is in the membership's directory, because its node IDs and log indexes are valid only for that
-     * membership.
+     * Creates a store whose file is in {@code directory}, the directory of this node's current cluster membership. The
+     * file belongs there because the node IDs and log indexes in it are valid only in that cluster.
      */
     public HeldFrameStore(Path directory) {
         this.file = directory.resolve("held");

@@ -29,8 +29,8 @@ final class LoopSender {
     private final FrameHeader nowhere;
     private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
     /**
-     * Frames that could not be sent, or that were sent in an ended epoch of either node. They are returned to the
-     * sender once this node serves clients again.
+     * Frames that could not be sent, and unacknowledged frames that were sent before the epoch of this node or of their
+     * destination ended. They are passed to the handler of returned frames as soon as this node is serving clients.
      */
     private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
 
@@ -43,7 +43,8 @@ final class LoopSender {
      * A task that waits for acknowledgements.
      *
      * @param numbers the sequence number that each link must acknowledge
-     * @param again whether returned frames had yet to be resent, so that the task must then wait for those too
+     * @param again whether some returned frames had not been resent yet when the wait began; if so, the task must also
+     *     wait for the acknowledgement of the resent frames
      */
     private record Awaited(Map<OutgoingFrames, Long> numbers, boolean again, Runnable task) {}
 
@@ -82,12 +83,15 @@ final class LoopSender {
             link.onLastAcknowledged(onAck);
         }
         scheduleCheck();
-        // The queue of a disconnected link is bounded and soon returned, so it must not apply backpressure to other
-        // stanzas.
+        // While a link is disconnected, its queue is bounded and its frames are soon returned to the sender. It is
+        // therefore not reported as congested, which would apply backpressure to other stanzas.
         return link.isWaiting() || bus.isWritable(node) ? SendResult.SENT : SendResult.CONGESTED;
     }
 
-    /** Takes ownership of {@code frame} without sending it. It is returned when this node serves. */
+    /**
+     * Takes ownership of {@code frame} without sending it. The frame is passed to the handler of returned frames as
+     * soon as this node is serving clients. Returns false if there is no room for it.
+     */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
         OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, nowhere), at, position);
         return returnLater(sent) == SendResult.SENT;
@@ -98,7 +102,10 @@ final class LoopSender {
         return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
     }
 
-    /** Runs {@code task} once the frames that are held now have been returned. */
+    /**
+     * Runs {@code task} once, after the frames that this sender currently holds have been passed to the handler of
+     * returned frames.
+     */
     void onReturned(Runnable task) {
         afterReturn = task;
     }
@@ -119,7 +126,7 @@ final class LoopSender {
         tag.write(head);
         if (length > MAX_COPIED_BYTES) {
             if (frame.capacity() > frame.writerIndex() + MAX_COPIED_BYTES) {
-                frame.capacity(frame.writerIndex()); // The budget counts the readable bytes.
+                frame.capacity(frame.writerIndex()); // Release the unused capacity, because the budget is charged only for the readable bytes.
             }
             return Unpooled.wrappedBuffer(head, frame);
         }
@@ -128,7 +135,10 @@ final class LoopSender {
         return head;
     }
 
-    /** Returns the link to a node for the current epochs of both nodes, or null if either is not up. */
+    /**
+     * Returns the link to {@code node} for the current epochs of this node and of {@code node}, or null if either of
+     * them is not up.
+     */
     private @Nullable OutgoingFrames link(NodeId node, long epoch) {
         OutgoingFrames known = links.get(node);
         long receiver = bus.epochOf(node);
@@ -223,7 +233,10 @@ final class LoopSender {
         }
     }
 
-    /** Checks the unacknowledged frames: retransmits them, or returns them if the epoch of either node has ended. */
+    /**
+     * Checks the unacknowledged frames of each link. They are retransmitted if they appear to be lost, or passed to the
+     * handler of returned frames if the epoch of this node or of their destination has ended.
+     */
     void check() {
         reclaimEndedLinks();
         boolean waits = false;
@@ -247,7 +260,7 @@ final class LoopSender {
         }
     }
 
-    /** Immediately returns the frames that were sent to lost nodes. */
+    /** Immediately passes the frames that were sent to lost nodes to the handler of returned frames. */
     void returnFramesNow() {
         reclaimEndedLinks();
         returnFrames();
@@ -258,7 +271,7 @@ final class LoopSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
-            now.forEach(this::returnFrames); // Frames that this task resends may be returned in the next pass.
+            now.forEach(this::returnFrames); // If the handler resends a frame and that fails too, the frame goes into the new list.
             afterReturn.run();
             afterReturn = () -> {};
         }

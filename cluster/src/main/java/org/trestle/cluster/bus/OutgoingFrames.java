@@ -11,16 +11,17 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * The frames from one event loop to one node, within one epoch of each node. Each frame is retained until it is
- * acknowledged, and retransmitted if it appears to be lost. Confined to that loop.
+ * The frames that one event loop sends to one node, for as long as neither the sending nor the receiving node starts a
+ * new epoch. Each frame is retained until it is acknowledged, and retransmitted if it appears to be lost. Confined to
+ * that loop.
  */
 final class OutgoingFrames {
     /** Maximum unacknowledged bytes. Further frames are refused. */
     static final long MAX_UNACKNOWLEDGED_BYTES = 16 << 20;
 
     /**
-     * Acknowledgements arrive every {@link IncomingFrames#ACK_INTERVAL}. After this many checks without one, the receiver is
-     * probed.
+     * The number of consecutive checks without an acknowledgement after which the last frame is resent as a probe.
+     * Acknowledgements normally arrive every {@link IncomingFrames#ACK_INTERVAL}.
      */
     private static final int MAX_CHECKS_WITHOUT_ACK = 4;
 
@@ -58,8 +59,8 @@ final class OutgoingFrames {
     private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * Acknowledged frames. They are retained until the receiver has replicated them to its standby, which cannot happen
-     * while those two nodes are partitioned.
+     * Frames that the receiver has acknowledged. They are retained until the receiver has also replicated their effects
+     * to its standby, which it cannot do while a partition separates it from that standby.
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 

@@ -33,9 +33,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a {@link FrameHeader}
- * and is valid only in the epochs of sender and receiver for which it was sent. A node that was declared lost therefore
- * can neither send nor receive frames that have been returned to their senders.
+ * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a
+ * {@link FrameHeader} and is valid only in the epochs of sender and receiver for which it was sent. Once a node has
+ * been declared lost, the frames that it sent or was sent in the ended epoch are therefore not delivered normally in
+ * addition to being returned to their senders.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);
@@ -49,8 +50,9 @@ public final class TransportBus implements NodeBus {
     private static final int MAX_DRAIN_CHECKS = 200;
 
     /**
-     * Like {@link #MAX_DRAIN_CHECKS}, for a node that has already been silent for a second. Its connections stay open
-     * but carry nothing.
+     * The number of checks after which the wait for a lost node's input ends early if nothing has been heard from that
+     * node for a second. The connections of such a node stay open but carry no data, so there is no need for all
+     * {@link #MAX_DRAIN_CHECKS} checks.
      */
     private static final int MIN_DRAIN_CHECKS = 20;
 
@@ -179,8 +181,9 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Like {@link #onAcknowledged}, but for all event loops and including the output caused by the frames received so far. That
-     * takes two passes, because a frame moves to its recipient's loop, which sends at the end of its iteration.
+     * Like {@link #onAcknowledged}, but waits for the frames of all event loops, including those that are sent as a
+     * result of the frames received so far. This takes two passes over the loops: a received frame is first handed to
+     * its recipient's loop, and that loop sends the resulting frames only at the end of its iteration.
      */
     private void onAllAcknowledged(Runnable task) {
         onAll(
@@ -412,8 +415,8 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Loads the frames that this node saved when it last stopped. They are returned to the sender once this node serves
-     * clients.
+     * Loads the unacknowledged frames that this node saved when it last stopped. They are passed to the handler of
+     * returned frames once this node serves clients.
      *
      * @param files a serial executor for file I/O
      */

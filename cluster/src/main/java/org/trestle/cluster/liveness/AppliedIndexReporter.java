@@ -11,8 +11,9 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Reports this node's applied index to the members that wait for it. Reports are sent on demand, because each wakes two
- * nodes and no member waits for entries such as room messages. Members of releases that never ask receive every update.
+ * Reports this node's applied index to the members that wait for it. Reports are sent only on request, because each
+ * report wakes a thread on both nodes and most entries, such as room messages, have no member waiting for them. A
+ * member that runs an older release never sends a request, so it receives every update.
  */
 final class AppliedIndexReporter {
     private static final String APPLIED = "applied";

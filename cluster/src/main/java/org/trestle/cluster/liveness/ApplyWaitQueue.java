@@ -41,7 +41,8 @@ final class ApplyWaitQueue {
     /**
      * @param checkInterval the interval at which waiters are checked if no reports arrive
      * @param ask asks the other members to report when they have applied an entry
-     * @param notifier scans the queue and completes the waiters, which is client work
+     * @param notifier the executor that scans the queue and completes the waiters, whose callbacks do work on behalf of
+     *     clients
      */
     ApplyWaitQueue(
             Timers timers, Duration checkInterval, AppliedCheck everywhere, LongConsumer ask, Executor notifier) {

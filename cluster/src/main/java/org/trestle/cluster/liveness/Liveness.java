@@ -88,7 +88,10 @@ public final class Liveness implements AutoCloseable {
     /** The earliest time at which a silent member must be declared lost. */
     private long overdue;
 
-    /** Another member's epoch, and when this leader first saw it. Earlier silence does not count against the member. */
+    /**
+     * Another member's epoch, and the time at which this leader first saw it. When the leader decides whether the
+     * member is lost, it counts only the silence after that time.
+     */
     private record Epoch(long number, long since) {}
 
     /**
@@ -165,7 +168,7 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
             pings.round(pingInterval);
-            reportApplied(); // A member that has just joined has not asked for reports yet.
+            reportApplied(); // Report in every round, because a member that has just joined has not sent a request for reports yet.
             round = now + pingInterval.toNanos();
         }
         evaluate();
@@ -225,8 +228,8 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Reports the applied index only while serving. No member waits for a node that is not serving, and after a start
-     * it replays thousands of entries.
+     * Reports the applied index to other members, but only while this node is serving. No member waits for a node that
+     * is not serving, and a node that has just started would otherwise report while it replays thousands of entries.
      */
     private void reportApplied() {
         reportScheduled.set(false);
@@ -261,7 +264,7 @@ public final class Liveness implements AutoCloseable {
             }
             ownEpoch = NONE;
             gaps++;
-            leading = false; // This node's own gap must not count as silence of the others.
+            leading = false; // The time during which this node was paused or had no quorum must not count as silence of the other members.
             serve(false);
         }
         if (isPaused(now)) {
@@ -441,9 +444,10 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Returns whether a member was heard within the lease and its process has not exited. A fenced node requires more
-     * recent contact, because it may fence itself before that lease expires and would otherwise report all members up
-     * but no quorum.
+     * Returns whether a member was heard within the lease and its process has not exited. While this node is not
+     * serving, the member must have been heard within {@link #PINGS_TO_BE_UP} ping intervals instead. This node may
+     * fence itself less than a lease after it last heard the member, and would otherwise report that all members are up
+     * but that there is no quorum.
      */
     public boolean up(NodeId member) {
         Duration since = sinceHeard(member);

@@ -20,7 +20,8 @@ final class MemberPinger {
     static final String LEAVE = "leave";
 
     /**
-     * Every this many rounds, all members are pinged, because their reports of the applied index may have been lost.
+     * Once in this many rounds, all members are pinged even if they were heard recently, because their reports of the
+     * applied index may have been lost.
      */
     private static final int PING_ALL_EVERY = 8;
 

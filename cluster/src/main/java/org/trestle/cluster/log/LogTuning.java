@@ -42,8 +42,10 @@ public record LogTuning(
     }
 
     /**
-     * Returns this tuning with the longest idle delay that is safe for {@code lease}. A follower's knowledge of the
-     * quorum is one heartbeat old, so two heartbeat intervals must fit into half of the lease.
+     * Returns this tuning with the longest idle delay that is safe for {@code lease}. A follower renews its lease from
+     * the leader's last quorum contact, which is already one heartbeat interval old when the follower learns of it and
+     * two intervals old when the next heartbeat arrives. Two intervals, including the idle delay, must therefore fit
+     * into half of the lease.
      */
     public LogTuning forLease(Duration lease) {
         Duration max = lease.dividedBy(4).minus(heartbeatInterval());

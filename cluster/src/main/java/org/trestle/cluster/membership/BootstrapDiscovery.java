@@ -11,8 +11,8 @@ import org.trestle.cluster.api.NodeAddress;
 
 /**
  * The result of asking the other initial nodes whether a cluster already exists. A new node may bootstrap a cluster
- * only if all of them have confirmed that they are new too. A node that does not answer may hold the data of a cluster
- * to which this node belonged before it lost its disk.
+ * only if all of them have confirmed that they are new too. A node that does not answer may hold the data of an
+ * existing cluster, of which this node was a member until its own disk was lost.
  *
  * @param member a node that is already in a cluster; null if none reported that
  * @param unreachable the error for each node that did not answer

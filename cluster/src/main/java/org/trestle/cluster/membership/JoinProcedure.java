@@ -35,7 +35,10 @@ final class JoinProcedure {
     private static final Duration RETRY_DELAY = Duration.ofMillis(300);
     private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The timeout for retrying a rejected connection. A member limits connections from non-members per minute. */
+    /**
+     * How long a rejected connection is retried. This exceeds one minute, because a member limits the number of
+     * connections from non-members per minute.
+     */
     private static final Duration RATE_LIMIT_TIMEOUT = Duration.ofSeconds(75);
 
     private static final Duration RATE_LIMIT_RETRY_DELAY = Duration.ofSeconds(2);
@@ -189,7 +192,7 @@ final class JoinProcedure {
                 "join: compare",
                 "comparing this node's data with the cluster's",
                 () -> arguments.expelled()
-                        ? CompletableFuture.completedFuture(null) // Its data is only an old copy.
+                        ? CompletableFuture.completedFuture(null) // A node that was removed from its cluster has only an outdated copy of that cluster's data, so nothing is compared.
                         : compare(arguments));
         steps.then(
                 "join: hello",
