@@ -106,8 +106,9 @@ final class LeaveProcedure {
                     + "cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
-        // If the node crashed after saving its copy of the tables, the others may have removed it since then. Its log
-        // is then no longer reliable, so the saved copy is used.
+        // If this node crashed after saving its copy of the tables, the other members may have removed it since then.
+        // Its log is then no longer reliable, so a node without quorum keeps the saved copy instead of making a new
+        // one.
         boolean kept = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
@@ -141,8 +142,8 @@ final class LeaveProcedure {
     }
 
     /**
-     * Recovers the state from the local log. Without a quorum, a node has applied only the entries that it knew to be
-     * committed, which is almost none after a restart.
+     * Recovers the state by applying every entry of the local log. This is necessary because a node without a quorum
+     * has applied only the entries that it knows to be committed, and after a restart it knows that of almost none.
      */
     private CompletionStage<Void> salvage(Consumer<String> progress) {
         progress.accept("reading all data on this node's disk");

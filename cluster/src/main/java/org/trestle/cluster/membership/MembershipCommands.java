@@ -123,8 +123,8 @@ public final class MembershipCommands implements Membership {
             if (invited != null) {
                 return joiner.join(member, invited, dropData, expelled(), progress);
             }
-            // The node's certificate may have changed by now, but a join that is in progress or finished needs no
-            // credential.
+            // A join that is already in progress or finished needs no credential. Check for one first, because this
+            // node's certificate may have changed since that join began.
             CompletionStage<Void> begun = expelled() ? null : joiner.joinedThrough(member, progress);
             return begun != null ? begun : joiner.join(member, trust.joinCredential(), dropData, expelled(), progress);
         });
@@ -324,7 +324,8 @@ public final class MembershipCommands implements Membership {
     }
 
     private CompletionStage<Void> exclusively(Procedure procedure) {
-        // A command that is repeated right after a restart waits for the procedure that the node resumes by itself.
+        // After a restart, the node automatically resumes an interrupted procedure. A command that the operator repeats
+        // at that time waits until the resumed procedure has ended.
         return resuming.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
     }
 

@@ -53,8 +53,8 @@ public final class MembershipDirectories {
     }
 
     /**
-     * Returns whether this node created the current cluster and its CA is not yet known to be in the log. Only then may
-     * a missing log be treated as a new log.
+     * Returns whether this node created the current cluster and has not yet confirmed that the cluster's CA is stored
+     * in the log. Only in that state may a missing log be replaced by a new, empty one.
      */
     public boolean isBootstrapping() {
         return Files.exists(current.resolve(FOUNDER));

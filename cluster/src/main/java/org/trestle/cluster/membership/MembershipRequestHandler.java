@@ -281,8 +281,8 @@ public final class MembershipRequestHandler {
     }
 
     /**
-     * Encodes a member's new address. The member reports it directly, because the others cannot reach it and it
-     * therefore cannot commit the change itself.
+     * Encodes a member's new address for the {@link #MOVED} request. The member sends it directly to the others,
+     * because it cannot commit the change to the log while they still try to reach it at its old address.
      */
     public static byte[] moved(AdmissionProtocol.Member self) {
         return FORMAT.write(out -> {

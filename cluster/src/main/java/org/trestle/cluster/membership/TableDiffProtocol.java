@@ -31,8 +31,9 @@ public final class TableDiffProtocol {
     static final int ROWS_PER_RANGE = 500;
 
     /**
-     * The table name prefix for a request about ranges. A member running the first release knows no table of that name
-     * and reports all ranges as missing, so the joining node falls back to the row requests that this member supports.
+     * The table name prefix for a request that compares ranges of rows. A member running the first release does not
+     * know this prefix, finds no such table, and reports all ranges as missing. The joining node then compares all rows
+     * individually, which that release supports.
      */
     private static final String RANGES_PREFIX = ".ranges/";
 
@@ -153,8 +154,9 @@ public final class TableDiffProtocol {
     }
 
     /**
-     * Returns the ranges that differ. The start of a range is derived from the previous range, so the first range of a
-     * request may be reported although it is equal.
+     * Returns the last keys of the ranges that differ. A request contains only the last key of each range, and a range
+     * is taken to start after the previous one. The first range of a request has no previous range, so it may be
+     * reported even if it is equal.
      */
     private static List<String> different(DiffRequest request, List<Row> rows) {
         List<String> different = new ArrayList<>();

@@ -30,7 +30,10 @@ final class TableExportFile {
     private static final int MAGIC = 0x54524331;
     private static final int CHUNK_ROWS = 1_000;
 
-    /** Half of the maximum command size. A larger row is committed on its own. */
+    /**
+     * The maximum size of the rows that are committed in one change, which is half of the maximum command size. A
+     * larger row is committed on its own.
+     */
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final Path file;

@@ -18,9 +18,11 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 
 /**
- * The names and addresses of the members. Only the Raft configuration determines membership. A member's name and
- * addresses come from the first of these sources: what it reported when it was admitted or moved, until it announces
- * itself in the log; its announcement in the log; the file beside the log.
+ * The names and addresses of the members. Only the Raft configuration determines membership.
+ *
+ * <p>A member's name and addresses are looked up in three places, in this order. The first is the temporary row that is
+ * written when the member is admitted or reports a new address, and deleted once it has announced itself in the log.
+ * The second is that announcement. The third is the member list file beside the log.
  */
 final class AddressBook {
     private final NodeId self;

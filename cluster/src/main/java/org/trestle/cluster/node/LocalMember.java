@@ -226,7 +226,7 @@ final class LocalMember {
 
     private void file(List<AdmissionProtocol.Member> contacts) {
         if (closed) {
-            return; // The node may have switched clusters, and the directory with it.
+            return; // This node may have switched clusters, in which case the directory belongs to the new one.
         }
         try {
             MemberListFile.write(parts.places().current, contacts);
@@ -298,7 +298,8 @@ final class LocalMember {
         parts.loop().execute(() -> parts.serving().set(false));
         liveness.close();
         parts.rpc().follow(null);
-        // The bus holds the stanzas that the log could no longer accept, so it is closed after the log.
+        // Close the bus after the log, because stanzas that the closing log rejects are handed to the bus, which saves
+        // them.
         return log.close()
                 .handle((closed, failure) -> bus.close(held, parts.files()))
                 .thenCompose(stage -> stage)

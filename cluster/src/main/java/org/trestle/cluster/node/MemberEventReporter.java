@@ -23,7 +23,7 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
     public void lost(MemberRecord member, long index) {
         NodeId node = member.id();
         long epoch = state.epochs().epoch(node);
-        if (!node.equals(self)) { // This node reports its own fencing, with a more precise reason.
+        if (!node.equals(self)) { // This node's own loss is not reported here, because it is reported with a more precise reason when the node fences itself.
             listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
         }
     }

@@ -26,7 +26,10 @@ final class NodeAnnouncer implements LivenessCommands {
     private final MemberRecord self;
     private final IntSupplier level;
 
-    /** Whether this process has had an epoch, and therefore holds the sessions that the directory lists for this node. */
+    /**
+     * Whether this process has announced an epoch before. If so, the sessions that the directory lists for this node
+     * are in this process's memory.
+     */
     private volatile boolean hasAnnounced;
 
     private volatile String rejection = "";

@@ -59,7 +59,7 @@ final class AppendHandler {
         }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
-                readers.refresh(); // The apply task, which runs later on this thread, must not read stale entries.
+                readers.refresh(); // Discard the readers' buffers, so that the apply task, which runs later on this thread, does not read truncated entries.
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
                 clock.heardLeader(timers.nanos(), quorumAge);
@@ -84,7 +84,7 @@ final class AppendHandler {
      * could lose them.
      */
     private void flushAndApply(AppendRequest request, AppendResponse response) {
-        raft.getLogWriter().flush(); // a heartbeat response also acknowledges entries
+        raft.getLogWriter().flush(); // Flush even for a heartbeat, because its response also acknowledges the entries that were written earlier.
         if (!request.entries().isEmpty()) {
             mark(raft.getLogWriter().getLastIndex());
         }

@@ -14,12 +14,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Feeds committed entries to the state machine a few at a time. Atomix alone reads all of them at once and queues them
- * in memory. After a restart that is the whole log after the snapshot, while the snapshot is still loading. On a new
- * member it is one task for every entry ever written. Runs on the Raft thread.
+ * Feeds committed entries to the state machine a few at a time. Without this class, Atomix reads all committed entries
+ * at once and queues them in memory. After a restart, it would queue the whole log after the snapshot while the
+ * snapshot is still loading. On a new member, it would queue one task for every entry that was ever written. Runs on
+ * the Raft thread.
  */
 final class ApplyThrottle extends RaftServiceManager {
-    /** More entries, each of at most half a mebibyte, are read only while fewer than this many wait to be applied. */
+    /**
+     * Further entries are read from the log only while fewer than this many are waiting to be applied. Each entry has
+     * at most half a mebibyte.
+     */
     static final int MAX_READ_AHEAD_ENTRIES = 16;
 
     private final RaftContext raft;
@@ -45,8 +49,7 @@ final class ApplyThrottle extends RaftServiceManager {
         Object idle = place.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
-        reader.set(idle, null); // This releases the buffer.
-        // The unused manager checks every ten seconds whether to take a snapshot, unless one appears to be in progress.
+        reader.set(idle, null); // Dropping the reader releases its buffer. The replaced manager still checks every ten seconds whether to take a snapshot. A future that never completes makes it assume that one is already in progress.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext machine =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);

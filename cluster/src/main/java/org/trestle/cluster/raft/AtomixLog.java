@@ -170,7 +170,8 @@ final class AtomixLog implements ReplicatedLog {
     private void leaderHeard(LeaderLossDetector loss) {
         loss.leaderHeard();
         if (clock.idleDelay() > 0) {
-            // Atomix has just restarted its timer, which ignores the longer idle interval.
+            // Atomix has just restarted its own election timer, which does not allow for the longer heartbeat interval
+            // of an idle cluster, so that timer must be replaced again.
             upkeep.election().onHeartbeat();
         }
     }
@@ -216,8 +217,8 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     /**
-     * Makes this node the only member. The configuration is newer than any in the log, so that none of those can
-     * restore the other members.
+     * Makes this node the only member. The new configuration is stored as newer than any configuration in the log, so
+     * that replaying the log cannot restore the other members.
      */
     private void configureAlone() {
         DefaultRaftMember only = new DefaultRaftMember(self, RaftMember.Type.ACTIVE, timers.now());

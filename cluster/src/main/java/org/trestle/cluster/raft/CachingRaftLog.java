@@ -15,9 +15,9 @@ import java.lang.reflect.Field;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Atomix's log with a cache of the most recent entries, so that the disk is read only for lagging readers. Atomix alone
- * reads a mebibyte ahead for each entry and for each {@code hasNext}. To open a reader it scans a whole file, once per
- * member, while the cluster waits for the new leader. Runs on the Raft thread.
+ * Atomix's log with a cache of the most recent entries, so that the disk is read only for lagging readers. Without the
+ * cache, Atomix reads a mebibyte ahead for each entry and for each {@code hasNext}. It also scans a whole segment file
+ * to open a reader, which a new leader does once per member while the cluster waits for it. Runs on the Raft thread.
  */
 final class CachingRaftLog extends RaftLog {
     private final RaftContext raft;

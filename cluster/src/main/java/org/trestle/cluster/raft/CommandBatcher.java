@@ -86,7 +86,10 @@ final class CommandBatcher {
         return submit(kind, command, false);
     }
 
-    /** Queues a command for the next batch, ahead of the backlog and regardless of its size. Thread-safe. */
+    /**
+     * Queues a command for the next batch, ahead of the other queued commands and even if the queue is full.
+     * Thread-safe.
+     */
     CompletableFuture<byte[]> submitUrgent(byte[] command) {
         return submit(Batch.Kind.COMMANDS, command, true);
     }

@@ -8,9 +8,10 @@ import java.lang.reflect.Method;
 
 /**
  * Commits the entries that a quorum has, regardless of which response reported them. Atomix advances the commit index
- * only on a response to a request with entries. If that response is late or lost, heartbeats report the match index,
- * but nothing is committed. If these were the first entries of the term, the leader cannot serve, no further entries
- * follow, and a healthy cluster stalls forever. Runs on the Raft thread.
+ * only on a response to a request with entries. If that response is late or lost, later heartbeat responses still
+ * update the member's match index, but Atomix commits nothing. If the uncommitted entries are the first of the term,
+ * the leader cannot accept commands, so no further request with entries follows and a healthy cluster stalls forever.
+ * Runs on the Raft thread.
  */
 final class CommitAdvancer {
     private final RaftContext raft;

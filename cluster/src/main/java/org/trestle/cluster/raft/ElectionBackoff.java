@@ -14,9 +14,9 @@ final class ElectionBackoff {
     /** A leader that lasts this long counts as stable. */
     static final Duration STABLE_TIME = Duration.ofSeconds(10);
     /**
-     * If a leader was heard within the configured timeout for this long, its loss was not caused by a short timeout.
-     * Timeouts that grew with each such failure would soon exceed the lease, and the next failure would fence all
-     * nodes.
+     * A leader that was heard within the configured timeout for this long counts as responsive. Its loss was not caused
+     * by a timeout that is too short, so the election that follows does not increase the timeouts. If every leader
+     * failure increased them, they would soon exceed the lease, and the next leader failure would fence all nodes.
      */
     private static final Duration RESPONSIVE_TIME = Duration.ofMillis(1500);
 
@@ -42,7 +42,10 @@ final class ElectionBackoff {
         this.tuning = tuning;
     }
 
-    /** Returns the request timeout. It grows with the election timeout once that has been increased. */
+    /**
+     * Returns the request timeout. This is the configured value, unless the election timeout has been increased beyond
+     * it, in which case it equals the election timeout.
+     */
     Duration requestTimeout() {
         Duration election = tuning.election().multipliedBy(factor);
         return factor == 1 || tuning.request().compareTo(election) > 0 ? tuning.request() : election;
@@ -70,7 +73,7 @@ final class ElectionBackoff {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(failedElections - 1).toNanos()) {
-            since = now; // This leader would not have survived with the next shorter timeout.
+            since = now; // Restart the stable period, because the next shorter election timeout would have expired during this silence.
         } else if (now - since >= STABLE_TIME.toNanos()) {
             failedElections = Math.max(0, failedElections - 1);
             stable = failedElections == 0;

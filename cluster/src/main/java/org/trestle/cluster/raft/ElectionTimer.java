@@ -76,8 +76,10 @@ final class ElectionTimer {
     }
 
     /**
-     * Handles a heartbeat that bypassed Atomix, whose timer would therefore still start an election. That timer is
-     * replaced by one that consults the quorum clock first, until Atomix restarts its own. Runs on an event loop.
+     * Handles a lightweight heartbeat. Such a heartbeat bypasses Atomix and does not reset its election timer, which
+     * would therefore start a needless election. This method replaces that timer with one that first asks the quorum
+     * clock when the leader was last heard. The replacement lasts until Atomix restarts its own timer. Runs on an event
+     * loop.
      */
     void onHeartbeat() {
         if (own == null || running(raft.getRaftRole()) != own) {
@@ -138,7 +140,7 @@ final class ElectionTimer {
             await(role, timeoutNanos);
         } else if (raft.getFirstCommitIndex() == 0 || raft.getState() == RaftContext.State.READY) {
             fire();
-        } else { // still applying entries that were committed before this node started
+        } else { // This node is still applying entries that were committed before it started, so it cannot start an election yet.
             run(role, null);
         }
     }

@@ -100,8 +100,9 @@ final class LeaderLossDetector {
     }
 
     /**
-     * Starts an election unless the leader is alive. Its last messages may arrive after the refused connection, so it
-     * counts as alive only if it keeps sending. If all its connections are closed, nothing more can arrive.
+     * Starts an election unless the leader is alive. Messages that the leader sent before it exited may arrive after
+     * the refused connection, so the leader counts as alive only if its messages keep arriving. That check is
+     * unnecessary if all its connections are closed, because no more messages can arrive.
      */
     private void elect(RaftContext raft, MemberId node, long term, int checks) {
         RaftMember leader = raft.getLeader();

@@ -112,7 +112,7 @@ final class LeadershipTransfer {
     }
 
     private void release(CompletableFuture<Void> done) {
-        List<MemberId> voters = voters(); // sorted again, because all entries have been committed in the meantime
+        List<MemberId> voters = voters(); // Sort the voters again, because their match indexes may have changed while the entries were being committed.
         if (voters.isEmpty()) {
             done.complete(null);
             return;

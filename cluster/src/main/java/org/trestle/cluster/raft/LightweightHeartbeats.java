@@ -29,8 +29,9 @@ final class LightweightHeartbeats {
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
     /**
-     * The longer heartbeat interval for an idle cluster is used only after this many election timeouts without
-     * problems, because late pre-vote responses restart Atomix's timers.
+     * The number of election timeouts for which the cluster must have been idle, with all members responding normally,
+     * before the longer heartbeat interval is used. The wait is needed because a late pre-vote response restarts
+     * Atomix's own election timer, which does not allow for the longer interval.
      */
     private static final int STABLE_TIMEOUTS = 10;
     /** The last field of a response. It signals that this member honors the idle interval that the leader announces. */
@@ -108,7 +109,7 @@ final class LightweightHeartbeats {
                 heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
-            } // Without an answer, the sender falls back to a full heartbeat, whose response gives the reason.
+            } // A node that does not follow the sender does not answer. The sender then falls back to a full Atomix heartbeat, whose response tells it why.
         });
         transport.onMessage(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {

@@ -51,7 +51,7 @@ final class MachineService implements PrimitiveService {
 
             @Override
             public int read(byte[] bytes, int offset, int length) {
-                input.read(bytes, offset, length); // SnapshotBody never reads beyond the end.
+                input.read(bytes, offset, length); // The whole length can be read, because SnapshotBody never requests bytes beyond the end of the input.
                 return length;
             }
         });
