@@ -197,8 +197,8 @@ final class MembershipChange {
         }
 
         /**
-         * Handles a leader that has not stored this node's promotion. It was lost with an earlier leader or is not
-         * committed yet.
+         * Handles the case in which the leader does not list this node as a voter. Either the promotion is not
+         * committed yet, or it was lost when the leader changed.
          */
         private void promotionUnconfirmed() {
             if (++unconfirmedChecks % MAX_UNCONFIRMED_CHECKS != 0) {
@@ -210,9 +210,10 @@ final class MembershipChange {
         }
 
         /**
-         * Requests a change of this node's member type. The request must name the current configuration and its term.
-         * The local copy is unsuitable, because a leader forwards configurations under its own term, so a join request
-         * fetches it from the leader first.
+         * Requests a change of this node's member type. The request must state the index and term of the current
+         * configuration. The local copy of the configuration may have the wrong term, because a leader sends
+         * configurations to its followers under its own term. This method therefore first sends a join request, whose
+         * response contains the leader's configuration.
          */
         private void become(RaftMember.Type type) {
             ask(

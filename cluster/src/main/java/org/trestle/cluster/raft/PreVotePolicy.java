@@ -38,8 +38,8 @@ final class PreVotePolicy {
     private final Predicate<MemberId> abandoned;
 
     /**
-     * Followers start elections in a fixed order. Until this time, candidates later in that order must wait for the
-     * election that this node has started.
+     * The time until which this node refuses to support candidates that come after it in the fixed order in which
+     * followers start elections, so that the election that this node has started can finish first.
      */
     private long candidacyUntil;
 
@@ -83,8 +83,8 @@ final class PreVotePolicy {
         if (!leaderRefused) {
             return CompletableFuture.completedFuture(refusePoll());
         }
-        // The leader refuses connections from the candidate. Wait for this node's next heartbeat to confirm that it is
-        // gone.
+        // The candidate reports that the leader refuses its connections. Defer the response until this node can confirm
+        // that the leader is gone, for example because the next heartbeat does not arrive.
         CompletableFuture<PollResponse> later = new CompletableFuture<>();
         await(request, timeoutNanos, timers.nanos() + timeoutNanos, later);
         return later;
@@ -128,7 +128,7 @@ final class PreVotePolicy {
     }
 
     private CompletableFuture<PollResponse> delegatePreVote(PollRequest request) {
-        clock.giveUpLeader(); // Otherwise the vote that follows would be refused.
+        clock.giveUpLeader(); // Treat the leader as lost, because this node would otherwise refuse the vote request that follows the pre-vote.
         return raft.getRaftRole().onPoll(request);
     }
 

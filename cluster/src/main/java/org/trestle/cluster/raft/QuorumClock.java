@@ -17,8 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class QuorumClock {
     /**
-     * The lag, in election timeouts, at which followers treat a leader as lost. One timeout later the leader steps down
-     * by itself, but its followers may learn that much later.
+     * The age of the leader's last quorum contact, in election timeouts, at which followers treat the leader as lost.
+     * The leader steps down by itself one timeout later, but the followers do not wait for that, because the news may
+     * take much longer to reach them.
      */
     private static final int MAX_LAG_TIMEOUTS = 3;
 
@@ -79,8 +80,10 @@ final class QuorumClock {
     }
 
     /**
-     * Returns whether the leader's messages arrive so late that this follower's lease will expire anyway, for example
-     * on a saturated link. A much larger lag means instead that this node is itself returning after an absence.
+     * Returns whether the leader's messages arrive so late, for example on a saturated link, that this follower's lease
+     * will expire although it still hears the leader. That is the case if the last known quorum contact is between
+     * {@link #MAX_LAG_TIMEOUTS} and twice that many election timeouts old. An even older contact does not count as lag,
+     * because it means that this node itself has been disconnected or paused.
      */
     boolean leaderLags(long now, Duration election) {
         long lag = now - lastQuorumContact.get() - 2 * idleDelay;

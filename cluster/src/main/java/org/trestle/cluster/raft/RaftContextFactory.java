@@ -68,7 +68,7 @@ final class RaftContextFactory {
                         @Override
                         public long setCommitIndex(long index) {
                             if (index > getCommitIndex()) {
-                                getLogWriter().flush(); // a leader counts its own log towards the quorum
+                                getLogWriter().flush(); // Flush first, because a leader counts its own log towards the quorum.
                             }
                             long before = super.setCommitIndex(index);
                             if (index > before) {

@@ -177,8 +177,9 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
     }
 
     /**
-     * Returns the time since this leader's last contact with both a quorum and the member. A member that the leader
-     * cannot hear will be declared lost, so it must not keep its lease just because it hears the leader.
+     * Returns the time since this leader's last contact with a quorum or, if that is longer, since its last contact
+     * with the member. The member renews its lease from this value. A member that the leader cannot hear will be
+     * declared lost, so it must not keep its lease just because it hears the leader.
      */
     long quorumAge(RaftContext raft, MemberId to) {
         long now = timers.nanos();

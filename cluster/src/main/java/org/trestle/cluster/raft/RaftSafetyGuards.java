@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftSafetyGuards {
     private final RaftContext raft;
-    /** This node may have voted in this term before the process started, and the record of that vote may be lost. */
+    /**
+     * The term at the start of this process. No vote is granted in this term or an earlier one, because this node may
+     * already have voted in it before the restart and the record of that vote may be lost.
+     */
     private final long termAtStart;
 
     private final Map<Long, MemberId> votes = new HashMap<>();
@@ -64,8 +67,8 @@ final class RaftSafetyGuards {
     }
 
     /**
-     * Builds the response to a rejected request. It makes the leader continue after this node's last entry or, if this
-     * node has no entries there, send its snapshot.
+     * Builds the response to a rejected request. If this node's log extends beyond the request's previous index, the
+     * response makes the leader continue after this node's last entry. Otherwise it makes the leader send its snapshot.
      */
     AppendResponse refusal(AppendRequest refused, AppendResponse response) {
         long last = raft.getLogWriter().getLastIndex();
@@ -85,8 +88,8 @@ final class RaftSafetyGuards {
     }
 
     /**
-     * Returns whether this node may vote for {@code candidate} in {@code term}. Atomix forgets its vote when a leader
-     * appears.
+     * Returns whether this node may vote for {@code candidate} in {@code term}. This class records the votes itself,
+     * because Atomix forgets its vote as soon as it learns of a leader and could then vote twice in one term.
      */
     boolean mayVote(long term, MemberId candidate, long lastLogIndex) {
         if (term <= termAtStart || term < votedTerm || lastLogIndex < snapshotIndex()) {

@@ -28,7 +28,10 @@ import org.trestle.cluster.log.StateMachine;
 final class ReplicatedMachine {
     /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.Replica");
-    /** Number of removed node IDs to remember. Older ones are kept out only by the transport's address book. */
+    /**
+     * The number of removed node IDs that are remembered so that they cannot join again. A node whose ID has been
+     * dropped from that list is rejected only because it is not in the transport's address book.
+     */
     static final int RETIRED_LIMIT = 1024;
 
     /** Holds the image between {@link #capture} and {@link #captured}, which are called by the same thread. */

@@ -153,7 +153,7 @@ final class SnapshotOnDisk extends Snapshot {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);
             channel.close();
-            if (!files.has(index())) { // otherwise Atomix deletes this snapshot
+            if (!files.has(index())) { // If a snapshot at this index or a later one already exists, Atomix deletes this one, so it is not renamed.
                 file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
                 DurableFiles.force(whole.resolveSibling(""));
             }

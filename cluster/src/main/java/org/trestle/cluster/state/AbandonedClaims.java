@@ -9,8 +9,8 @@ import java.util.Set;
  */
 final class AbandonedClaims {
     /**
-     * The maximum number of tracked sessions; the oldest are forgotten first. Their directory entries are removed when
-     * the node starts a new epoch.
+     * The maximum number of tracked sessions. Beyond it, the oldest are no longer tracked; any directory entries that
+     * they leave behind are removed when the node starts a new epoch.
      */
     static final int MAX_CLAIMS = 10_000;
 

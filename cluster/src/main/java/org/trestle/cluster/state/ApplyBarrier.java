@@ -9,7 +9,8 @@ public interface ApplyBarrier {
 
     /**
      * Like {@link #awaitAppliedEverywhere(long)}, but also waits for the node that previously owned the JID or
-     * component, even if it is unreachable. Until that node stops serving, there would be two owners.
+     * component, even if it is unreachable. That node acts as the owner until it has applied the entry or stopped
+     * serving, so completing earlier would allow two owners at once.
      */
     default CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         return awaitAppliedEverywhere(index);

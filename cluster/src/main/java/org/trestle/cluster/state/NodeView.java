@@ -40,9 +40,9 @@ final class NodeView implements NodeEpochs {
     /**
      * The effect of an entry, reported to listeners after all views have been updated.
      *
-     * @param ends whether an epoch has ended, together with the node's bindings
-     * @param begins starts the next epoch after those bindings are gone, so that stanzas for an old session are never
-     *     sent to the new epoch
+     * @param ends whether the entry ends the node's epoch, and with it the node's bindings
+     * @param begins the task that records the node's next epoch; it runs after the bindings of the ended epoch have
+     *     been removed, so that stanzas for an old session are never sent to the new epoch
      */
     record Outcome(Reply reply, boolean ends, Runnable begins, Runnable notification) {
         Outcome(Reply reply, boolean ends, Runnable notification) {

@@ -21,8 +21,9 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
     static final int VERSION = 1;
 
     /**
-     * Prefix of the ID of a session that awaits resumption. No real ID starts with it, so a release without waiting
-     * sessions finds no such session.
+     * The prefix that marks, in a snapshot, the ID of a session that awaits resumption. No real session ID starts with
+     * it. An older release that does not know the prefix reads it as part of the ID, so it never matches the entry to a
+     * real session.
      */
     private static final String WAITING = "~";
 

@@ -107,7 +107,10 @@ public final class StandbySelector implements StandbyAssignment {
                 .orElse(null);
     }
 
-    /** Members of earlier releases do not announce that they accept replicas, and are assumed to. */
+    /**
+     * Returns whether the node is up and has announced that it accepts replicas in its current epoch. A member of an
+     * earlier release makes no such announcement and is assumed to accept them.
+     */
     private boolean acceptsReplicas(NodeId node) {
         SortedRows rows = state.tables().table(StateBudget.TABLE);
         return state.epochs().up(node)

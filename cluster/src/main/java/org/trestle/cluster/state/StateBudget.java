@@ -18,10 +18,10 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * Counts the size of the replicated state and decides whether it may grow. Each member records in the state how much it can
- * hold, and the smallest value is the limit, so all nodes decide alike and none is given more than it can load. Nothing is
- * refused until every member has recorded its value. A change that shrinks the state is always admitted. One thread writes;
- * any thread may read.
+ * Counts the size of the replicated state and decides whether it may grow. Each member records in the state how many
+ * bytes of state it can hold, and the smallest value is the limit. All nodes therefore reach the same decision, and the
+ * state never exceeds what any member can load. Nothing is refused until every member has recorded its value. A change
+ * that shrinks the state is always admitted. One thread writes; any thread may read.
  */
 final class StateBudget {
     /** The table of member rows. Each member records its state limit there, in bytes, as text. */
@@ -29,7 +29,10 @@ final class StateBudget {
 
     static final String PREFIX = "memory/";
 
-    /** One account may use the budget divided by this number, but at least {@link #MIN_ACCOUNT_BYTES}. */
+    /**
+     * The data of one account may use the state's memory limit divided by this number, but at least
+     * {@link #MIN_ACCOUNT_BYTES}.
+     */
     private static final int ACCOUNT_SHARE_DIVISOR = 16;
 
     private static final long MIN_ACCOUNT_BYTES = 2L << 20;
@@ -206,8 +209,8 @@ final class StateBudget {
 
     private StateUsage.Part part(StateShare share) {
         if (share == StateShare.ROOMS && !level5) {
-            // Below feature level 5, rooms are charged to the quota of the settings, and nodes limit them to half of
-            // it.
+            // Below feature level 5, the state machine charges rooms to the quota of the settings. The limit reported
+            // here, half of that quota, is enforced by each node instead.
             return new StateUsage.Part(
                     share.label, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
         }

@@ -55,8 +55,8 @@ enum StateShare {
     }
 
     /**
-     * Returns the kind of content in a table from feature level 5 on. No table that clients can fill belongs to the
-     * settings.
+     * Returns the kind of content in a table from feature level 5 on. Tables that clients can fill are never classified
+     * as {@link #SETTINGS}.
      */
     static StateShare of(String table) {
         return switch (table) {
@@ -96,8 +96,9 @@ enum StateShare {
     }
 
     /**
-     * Returns whether rooms count towards the total that limits this kind. They do not for the kinds that logins and
-     * operators' commands write, so that full rooms cannot make those fail.
+     * Returns whether the size of the rooms is included in the total that is compared with {@link #totalPercent} for
+     * this kind. It is excluded for the kinds that logins and operators' commands write, so that those cannot fail
+     * because rooms have filled the state.
      */
     boolean yieldsToRooms() {
         return this == MESSAGES || this == ROOMS;

@@ -117,7 +117,8 @@ final class TableView {
             }
             StateShare share = budget.shareOf(difference.table);
             long weight = weight(difference);
-            // The password of an account that exists can always be changed.
+            // Growth of an existing account's row is not counted, so that a password can be changed even if the state
+            // is full.
             if (share != StateShare.ACCOUNTS || difference.before == null || weight < 0) {
                 growth.merge(share, weight, Long::sum);
             }

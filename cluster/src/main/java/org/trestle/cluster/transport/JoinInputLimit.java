@@ -6,8 +6,9 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * Limits the total input of a joining node's connection, in front of TLS. The peer is not authenticated yet and sends one request.
- * Without this limit it could provoke TLS key updates for as long as it may stay, and never read them.
+ * Limits the total number of bytes that are read from a joining node's connection, before TLS decrypts them. The peer
+ * is not authenticated yet and needs to send only one request. Without this limit, it could request TLS key updates
+ * until its connection times out and never read the responses, which would accumulate in memory.
  */
 final class JoinInputLimit extends ChannelInboundHandlerAdapter {
     /** The allowance for the TLS handshake and the overhead of TLS records. */

@@ -132,9 +132,10 @@ final class LinkContext {
     }
 
     /**
-     * Enables TCP keep-alive, so that the kernel closes a connection whose path is dead or that the peer dropped during
-     * a partition. It would otherwise stay open for minutes or hours, and a later crash of that node would not be
-     * {@linkplain PeerConnections#indicateProcessExit detected}.
+     * Enables TCP keep-alive, so that the kernel closes a connection whose network path is dead or that the peer
+     * dropped during a partition. Such a connection would otherwise stay open for minutes or hours. A later crash of
+     * the peer would then not be {@linkplain PeerConnections#indicateProcessExit detected}, because that requires all
+     * its connections to be closed.
      */
     void enableKeepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);

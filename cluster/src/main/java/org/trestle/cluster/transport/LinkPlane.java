@@ -70,7 +70,10 @@ final class LinkPlane implements PeerTransport {
         return link;
     }
 
-    /** Reconnects the one-way links to a node. Unlike a request link, they cannot detect that the peer does not read. */
+    /**
+     * Closes and reconnects the one-way links to a node that has stopped responding. They cannot detect that condition
+     * themselves, because unlike a request link they expect no responses.
+     */
     void dropOneWayLinks(NodeId node) {
         loops.forEach(loop -> loop.loop().execute(() -> loop.drop(node, "the peer is not responding")));
     }

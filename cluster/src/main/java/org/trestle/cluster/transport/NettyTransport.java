@@ -210,8 +210,9 @@ public final class NettyTransport implements PeerTransport {
     }
 
     /**
-     * Handles a timeout on a request link of {@code plane}. If a control link is silent, the whole network path to the
-     * node is probably dead.
+     * Handles a request link of {@code plane} on which {@code node} has stopped responding, by reconnecting that
+     * plane's one-way links to the node. If the link belongs to the control plane, the whole network path to the node
+     * is probably dead, so the one-way links of the data plane are reconnected too.
      */
     void silent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);

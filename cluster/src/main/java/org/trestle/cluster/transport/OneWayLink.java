@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Sends one-way messages from one event loop to one peer, in order. */
 final class OneWayLink extends OutboundLink {
     /**
-     * Maximum number of tasks that wait for writability. Further tasks run immediately and must check it themselves.
+     * The maximum number of tasks that wait for the link to become writable. Further tasks run immediately, so a task
+     * must itself check whether the link is writable.
      */
     private static final int MAX_WAITING_TASKS = 1 << 16;
 

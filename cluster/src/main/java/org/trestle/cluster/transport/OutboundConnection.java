@@ -23,8 +23,8 @@ import org.trestle.cluster.transport.PeerException.Kind;
 
 /**
  * One attempt to connect to a peer, and the resulting connection. It connects, performs the TLS handshake, verifies the
- * peer's node ID, and sends the greeting. It notifies its {@link OutboundLink} when frames can be sent, and once more
- * when they no longer can.
+ * peer's node ID, and sends the greeting. It notifies its {@link OutboundLink} once when the connection is ready for
+ * frames, and once when it has failed or closed.
  */
 final class OutboundConnection extends ChannelInboundHandlerAdapter implements FrameSink {
     /** The link is writable until this many bytes are queued, and again once the queue has drained to a quarter. */
