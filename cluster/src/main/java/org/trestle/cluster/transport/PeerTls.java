@@ -61,8 +61,8 @@ final class PeerTls {
     }
 
     /**
-     * Uses BoringSSL if it is available. The JDK's TLS is slow until the JIT has compiled it, which is just when a node
-     * opens all its links.
+     * Uses BoringSSL if it is available. The JDK's TLS implementation is slow until the JIT has compiled it, and a node
+     * opens all its links right after it starts, before that has happened.
      */
     private SslContext forNodes(SslContextBuilder builder) {
         try {

@@ -108,7 +108,8 @@ final class PortListener {
     }
 
     /**
-     * Without epoll, a port is released only after its loop's next select. Completing earlier would make a rebind fail.
+     * Completes {@code closed} after the next iteration of the channel's event loop. Without epoll, a closed port is
+     * released only at the loop's next select, so an earlier attempt to bind it again would fail.
      */
     private static void afterNextRound(Channel closing, CompletableFuture<Void> closed) {
         try {

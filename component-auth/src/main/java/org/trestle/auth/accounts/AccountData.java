@@ -14,7 +14,10 @@ final class AccountData {
     /** Maximum number of rows deleted in the same change as their account. Any excess is deleted beforehand. */
     static final int MAX_ROWS_PER_CHANGE = 1_000;
 
-    /** Maximum size of the keys of those rows, which is half the limit of a change. */
+    /**
+     * The maximum total size of the keys of the rows that are deleted in the same change as their account. It is half
+     * of the maximum size of a change.
+     */
     static final int MAX_CHANGE_BYTES = 256 << 10;
 
     private static final int OVERHEAD = 32;
@@ -26,8 +29,8 @@ final class AccountData {
     }
 
     /**
-     * Returns all rows of an account. The status row is last, so that an account that is deleted in several steps stays
-     * expired until it is gone.
+     * Returns all rows that an account owns. The {@link AccountStatus} row is last, so that an expired account whose
+     * rows are deleted in several changes still counts as expired until the final one.
      */
     List<Row> of(String jid) {
         List<Row> rows = new ArrayList<>();
@@ -69,7 +72,8 @@ final class AccountData {
     CompletionStage<Integer> sweep() {
         List<Row> orphans = new ArrayList<>();
         if (tables.rows(TableAccounts.TABLE).isEmpty()) {
-            // Without any accounts, no row is known to be orphaned, because the accounts may be stored elsewhere.
+            // If the table of accounts is empty, the accounts may be stored elsewhere, so no row can be assumed to be
+            // orphaned.
             return CompletableFuture.completedFuture(0);
         }
         for (String table : tables.names()) {

@@ -32,8 +32,9 @@ public final class DeletedNames {
     public static final String MIGRATIONS = ".migrations";
 
     /**
-     * This row of {@link #MIGRATIONS} states that every deletion with remaining grants has a tombstone. Earlier releases
-     * wrote no tombstones, so without the row every name is cleaned before it is created.
+     * The key of the row in {@link #MIGRATIONS} whose presence guarantees that every deleted name that still has grants
+     * has a tombstone. Earlier releases wrote no tombstones, so while this row is missing, the grants of every name are
+     * removed before an account or call bridge of that name is created.
      */
     public static final String TRACKED = "deleted-names";
 
@@ -134,7 +135,8 @@ public final class DeletedNames {
             String name = batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
             return name != null && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
         };
-        // The sessions of a deleted account end when their node applies the deletion; their last writes must be seen.
+        // Each node ends the sessions of a deleted account when it applies the deletion. Wait for that and for the last
+        // writes of those sessions, so that the cleaners see every grant.
         CompletionStage<Void> steps = tables.awaitAppliedEverywhere().thenCompose(applied -> tables.barrier());
         for (Cleaner cleaner : cleaners) {
             steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);

@@ -21,8 +21,9 @@ import org.trestle.cluster.api.Tables;
  */
 public final class ExpiringAccounts implements AutoCloseable {
     /**
-     * The maximum number of rows deleted in one change. It must exceed {@link AccountData#MAX_ROWS_PER_CHANGE}, which
-     * is how many rows a large account still has when it is deleted.
+     * The maximum number of rows deleted in one change. It must exceed {@link AccountData#MAX_ROWS_PER_CHANGE}, because
+     * up to that many rows of a large account remain after {@link AccountData#deleteExcess} and must fit into one
+     * change together with the account's own row.
      */
     static final int MAX_ROWS = AccountData.MAX_ROWS_PER_CHANGE + 500;
 

@@ -11,9 +11,10 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Stores which management accounts may log in over SSH, and their public keys. New accounts have access. Accounts
- * created by a release without SSH were meant for other purposes and have no row here. The key is the name as
- * {@link Operators} stores it. The value is the public keys in {@code authorized_keys} format. Thread-safe.
+ * Stores which management accounts may log in over SSH, and their public keys. An account has access if it has a row in
+ * this table. New accounts get one; accounts that were created by a release without SSH support do not, because they
+ * were not created for that purpose. The key is the name as {@link Operators} stores it. The value is the public keys
+ * in {@code authorized_keys} format. Thread-safe.
  */
 public final class SshAccess {
     static final String TABLE = "operators.ssh";

@@ -256,7 +256,7 @@ public final class TableAccounts implements Accounts, Credentials {
                 .withAlternate(keys(row), password)
                 .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
                 .whenComplete((done, failed) -> {
-                    if (failed != null) { // The next login with this password tries again.
+                    if (failed != null) { // The next login with this password makes another attempt to store the keys.
                         LOG.debug(
                                 "cannot yet store the keys for the SASLprep form of the password of {}: {}",
                                 jid,

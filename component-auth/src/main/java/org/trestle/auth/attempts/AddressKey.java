@@ -21,8 +21,8 @@ public final class AddressKey {
     }
 
     /**
-     * Returns the key of a client that may have come through an edge. Each edge has its own keys, so a stolen edge cannot use up
-     * the allowance of other clients by reporting their addresses.
+     * Returns the key of a client that may have connected through an edge proxy. Each edge has its own keys, so a
+     * compromised edge cannot exhaust the rate limits of other clients by falsely reporting their addresses.
      */
     static String of(@Nullable InetAddress address, @Nullable String edge) {
         String key = address == null ? "local" : of(address);

@@ -7,11 +7,11 @@ import java.time.Duration;
  *
  * @param perAddress for one IPv4 address or one IPv6 /64 network, across all accounts
  * @param perAccountAndAddress for one account from one address
- * @param perAccount for one account from all addresses; beyond it, each address is allowed a single failure for this
- *     account instead of {@code perAccountAndAddress}, so that the owner can still log in at the first attempt from an
- *     address without failures
- * @param remembered the maximum number of tracked addresses, pairs and accounts, each, and at most one per 32 KiB of
- *     heap; the oldest are evicted beyond it
+ * @param perAccount for one account from all addresses. Exceeding this limit does not lock the account. Instead,
+ *     {@code perAccountAndAddress} is reduced to a single failure, so the owner can still log in with the correct
+ *     password from an address that has no failures for this account
+ * @param remembered the maximum number of entries in each of the three tables (addresses, accounts, and pairs of both),
+ *     further limited to one entry per 32 KiB of heap; the oldest entries of a full table are evicted
  */
 public record AttemptLimits(
         FailureRate perAddress, FailureRate perAccountAndAddress, FailureRate perAccount, int remembered) {

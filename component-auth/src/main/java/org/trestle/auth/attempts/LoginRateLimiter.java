@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class LoginRateLimiter {
     private static final int SINGLE = 1;
 
-    /** An edge can report any address, so all of its clients together may fail only as often as this many addresses. */
+    /**
+     * The failure limit for all clients of one edge proxy together, as a multiple of the limit for one address. An edge
+     * can report any client address, so the per-address limit alone would not restrict it.
+     */
     private static final int ADDRESSES_PER_EDGE = 100;
 
     private final AttemptLimits limits;

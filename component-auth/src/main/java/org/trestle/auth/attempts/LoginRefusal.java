@@ -34,8 +34,8 @@ public enum LoginRefusal {
     TLS_REQUIRED("encryption-required", "start TLS first", "the client does not start TLS first"),
 
     /**
-     * The client's channel binding or nonce does not match this exchange, or it was told that the server does not
-     * support channel binding.
+     * The client's channel binding or nonce does not match this exchange, or the client believes that the server does
+     * not support channel binding although the server offered it, which indicates a downgrade.
      */
     BINDING("not-authorized"),
     OTHER_IDENTITY("invalid-authzid"),
@@ -70,7 +70,10 @@ public enum LoginRefusal {
         return condition;
     }
 
-    /** Returns the text for the peer, or an empty string if it depends on more than the reason. */
+    /**
+     * Returns the text for the peer, or an empty string if this reason has no fixed text and the caller must supply
+     * one.
+     */
     public String peerText() {
         return peerText;
     }

@@ -48,7 +48,10 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
         return heading != null && !hasAddress(row) && ColumnNames.of(row).equals(ColumnNames.of(heading));
     }
 
-    /** Returns the row that names a password column, or -1. Of several such rows above the data, the last one counts. */
+    /**
+     * Returns the index of the heading row, which is the row that names a password column, or -1 if there is none. If
+     * several such rows precede the data, the last one is chosen.
+     */
     private static int headingIndex(List<CsvRow> rows) {
         int found = -1;
         for (int i = 0; i < Math.min(rows.size(), CsvTable.MAX_ROWS_ABOVE_HEADER); i++) {
@@ -69,8 +72,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
     }
 
     /**
-     * Returns whether a row is a heading that names the password column. Below other data, a row such as "bob,secret"
-     * is more likely an account without a domain than a heading.
+     * Returns whether a row is a heading that names the password column. Unless {@code isFirst} is set, the row must
+     * also name an address column, because a row such as "bob,secret" that follows other data is more likely an account
+     * without a domain than a heading.
      */
     private static boolean isPasswordHeading(CsvRow row, boolean isFirst) {
         return ColumnNames.of(row).stream().anyMatch(ColumnNames.PASSWORD::contains)

@@ -25,7 +25,7 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     private static final Pattern ANY_ADDRESS = Pattern.compile("[^\\s,;\"/<>@]+@[^\\s,;\"/<>@]+");
     private static final String SEPARATOR_IS = "sep=";
 
-    /** The number of rows searched for a header, and the number of rows sampled to detect the separator. */
+    /** The number of rows at the start of a file that are searched for a header. */
     static final int MAX_ROWS_ABOVE_HEADER = 20;
 
     static final int SAMPLE_ROWS = 200;
@@ -108,8 +108,8 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     }
 
     /**
-     * Returns the separator from Excel's "sep=" line if there is one. Otherwise picks the one that gives the most rows
-     * with an address and other fields.
+     * Returns the separator from Excel's "sep=" line if there is one. Otherwise tries each candidate on the first rows,
+     * and picks the one that splits the most rows into several fields of which one is an address.
      */
     private static char separator(String text) {
         int offset = text.startsWith("\"") ? 1 : 0;

@@ -4,8 +4,8 @@ import java.text.Normalizer;
 
 /**
  * Prepares free-form text: resources, room nicknames and passwords. It follows OpaqueString (RFC 8265 section 4.2), but
- * allows every character that is visible or affects others. Joiners, variation selectors, direction marks and newly
- * assigned letters occur in people's names, and other servers accept them.
+ * allows every character that is visible or that changes how adjacent characters are displayed. Joiners, variation
+ * selectors, direction marks and newly assigned letters occur in people's names, and other servers accept them.
  */
 public final class FreeText {
     private FreeText() {}
@@ -31,8 +31,9 @@ public final class FreeText {
     }
 
     /**
-     * Normalizes to NFC. Characters that are not in Unicode 13 are left unchanged and act as boundaries, like any
-     * letter. The oldest supported Java behaves that way, so all nodes get the same result.
+     * Normalizes the text to NFC. Characters that are not in Unicode 13 are left unchanged, and the text on each side
+     * of them is normalized separately. The oldest supported Java version treats these characters in the same way, so
+     * all nodes get the same result.
      */
     private static String composed(String text) {
         if (text.codePoints().allMatch(Unicode13::has)) {

@@ -5,8 +5,9 @@ import rocks.xmpp.precis.PrecisProfiles;
 
 /**
  * Prepares internationalized domain names. The JDK implements IDNA2003, which maps the sharp s to two letters, maps the
- * final sigma to another letter, and ignores joiners, so such a name would denote a different domain. These domains
- * must be given in their ASCII form. All others mean the same in IDNA2008.
+ * final sigma to another letter, and ignores joiners. A name with one of these characters would denote a different
+ * domain than in IDNA2008, so it is rejected and must be given in its ASCII form. All other names mean the same in both
+ * standards.
  */
 public final class UnicodeDomain {
     /** The characters that IDNA2003 and IDNA2008 treat differently (RFC 5894 section 7.2), and the capital sharp s. */

@@ -95,8 +95,8 @@ public final class KeyDerivation implements AutoCloseable {
             return keys;
         }
         String prepared = SaslPrep.of(password);
-        // The password may have been set with the plain characters and typed now with the compatibility characters, or
-        // the reverse.
+        // The primary keys may have been derived from the password as it was typed now or from its SASLprep form.
+        // Derive the alternate keys from whichever form they do not match.
         String other = matchesNow(keys.sha1(), password) ? prepared : password;
         return keys.withAlternate(new ScramKeys(
                 rederive(keys.sha1(), other), rederive(keys.sha256(), other), rederive(keys.sha512(), other)));

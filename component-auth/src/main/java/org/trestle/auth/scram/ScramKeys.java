@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One password's keys for every offered hash function.
  *
- * @param alternate the keys for the SASLprep form of the password if that differs, because clients may compute their proof
- *     from either form. Salts and iterations are the same, because the client receives them before its proof shows
- *     which form it uses. Null if the forms are equal, or if the password has not been entered since these keys were
- *     introduced
+ * @param alternate the keys for the SASLprep form of the password if that form differs, because clients may compute
+ *     their proof from either form. They have the same salts and iteration counts as the primary keys, because the
+ *     server sends those before it knows which form the client uses. Null if the forms are equal, or if the password
+ *     was set by a release without alternate keys and the server has not seen it in plain text since
  */
 public record ScramKeys(
         ScramKey sha1,

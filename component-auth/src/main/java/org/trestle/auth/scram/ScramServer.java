@@ -39,7 +39,10 @@ public final class ScramServer {
 
     private @Nullable ClientFirst opening;
     private @Nullable ScramKey key;
-    /** The key for the password's alternate form, or a decoy if it has none, so that every proof is checked twice. */
+    /**
+     * The key for the password's alternate form, or a decoy key if there is none. Every proof is checked against two
+     * keys, so that timing does not reveal whether an alternate form exists.
+     */
     private @Nullable ScramKey otherKey;
 
     private String username = "";

@@ -128,8 +128,8 @@ final class BarChart {
     }
 
     /**
-     * Returns a server's color. The first two colors are similar and are reserved for the first server and its
-     * variants.
+     * Returns the index of a server's color. Colors 0 and 1 look similar: 0 is for the first server, and 1 is for its
+     * variants, whose names start with the first server's name.
      */
     private int color(String server) {
         List<String> servers = results.servers();

@@ -24,8 +24,8 @@ public final class Results {
             Map<String, String> failures) {
 
         /**
-         * Returns the median run, or null if there is none. With an even number of runs, every server gets the worse of
-         * the two middle ones.
+         * Returns the server's run with the median value, or null if it has no runs. With an even number of runs, the
+         * result is the higher, and therefore worse, of the two middle ones.
          */
         public Workload.@Nullable Sample median(String server) {
             List<Workload.Sample> runs = new ArrayList<>(samples.getOrDefault(server, List.of()));
@@ -175,7 +175,9 @@ public final class Results {
         return "**" + number(median.value()) + "**" + range + (median.note().isEmpty() ? "" : "<br>" + median.note());
     }
 
-    /** Formats a value with at most three digits, or with all its integer digits if there are more. */
+    /**
+     * Formats a value with two decimal places if it is below 10, with one if it is below 100, and otherwise with none.
+     */
     static String number(double value) {
         String format = value >= 100 ? "%.0f" : value >= 10 ? "%.1f" : "%.2f";
         return String.format(Locale.ROOT, format, value);
