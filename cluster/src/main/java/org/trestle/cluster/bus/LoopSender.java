@@ -126,7 +126,8 @@ final class LoopSender {
         tag.write(head);
         if (length > MAX_COPIED_BYTES) {
             if (frame.capacity() > frame.writerIndex() + MAX_COPIED_BYTES) {
-                frame.capacity(frame.writerIndex()); // Release the unused capacity, because the budget is charged only for the readable bytes.
+                // Release the unused capacity, because the budget is charged only for the readable bytes.
+                frame.capacity(frame.writerIndex());
             }
             return Unpooled.wrappedBuffer(head, frame);
         }
@@ -271,7 +272,8 @@ final class LoopSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
-            now.forEach(this::returnFrames); // If the handler resends a frame and that fails too, the frame goes into the new list.
+            // If the handler resends a frame and that fails too, the frame goes into the new list.
+            now.forEach(this::returnFrames);
             afterReturn.run();
             afterReturn = () -> {};
         }

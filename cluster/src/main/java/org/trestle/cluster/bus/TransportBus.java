@@ -34,9 +34,9 @@ import org.trestle.cluster.transport.PeerTransport;
 
 /**
  * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a
- * {@link FrameHeader} and is valid only in the epochs of sender and receiver for which it was sent. Once a node has
- * been declared lost, the frames that it sent or was sent in the ended epoch are therefore not delivered normally in
- * addition to being returned to their senders.
+ * {@link FrameHeader} and is valid only in the epochs of sender and receiver for which it was sent. Declaring a node
+ * lost ends its epoch, which invalidates the frames in flight to and from it. Such frames are returned to their senders
+ * and no longer reach the regular receiver.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);

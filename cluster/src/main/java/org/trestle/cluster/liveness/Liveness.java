@@ -168,7 +168,8 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
             pings.round(pingInterval);
-            reportApplied(); // Report in every round, because a member that has just joined has not sent a request for reports yet.
+            // Report in every round, because a member that has just joined has not sent a request for reports yet.
+            reportApplied();
             round = now + pingInterval.toNanos();
         }
         evaluate();
@@ -264,7 +265,9 @@ public final class Liveness implements AutoCloseable {
             }
             ownEpoch = NONE;
             gaps++;
-            leading = false; // The time during which this node was paused or had no quorum must not count as silence of the other members.
+            // The time during which this node was paused or had no quorum must not count as silence of the other
+            // members.
+            leading = false;
             serve(false);
         }
         if (isPaused(now)) {

@@ -192,7 +192,9 @@ final class JoinProcedure {
                 "join: compare",
                 "comparing this node's data with the cluster's",
                 () -> arguments.expelled()
-                        ? CompletableFuture.completedFuture(null) // A node that was removed from its cluster has only an outdated copy of that cluster's data, so nothing is compared.
+                        // A node that was removed from its cluster has only an outdated copy of that cluster's data, so
+                        // nothing is compared.
+                        ? CompletableFuture.completedFuture(null)
                         : compare(arguments));
         steps.then(
                 "join: hello",

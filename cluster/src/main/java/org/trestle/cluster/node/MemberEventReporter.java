@@ -23,7 +23,9 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
     public void lost(MemberRecord member, long index) {
         NodeId node = member.id();
         long epoch = state.epochs().epoch(node);
-        if (!node.equals(self)) { // This node's own loss is not reported here, because it is reported with a more precise reason when the node fences itself.
+        // This node's own loss is not reported here, because it is reported with a more precise reason when the node
+        // fences itself.
+        if (!node.equals(self)) {
             listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
         }
     }

@@ -59,7 +59,9 @@ final class AppendHandler {
         }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
-                readers.refresh(); // Discard the readers' buffers, so that the apply task, which runs later on this thread, does not read truncated entries.
+                // Discard the readers' buffers, so that the apply task, which runs later on this thread, does not read
+                // truncated entries.
+                readers.refresh();
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
                 clock.heardLeader(timers.nanos(), quorumAge);
@@ -84,7 +86,8 @@ final class AppendHandler {
      * could lose them.
      */
     private void flushAndApply(AppendRequest request, AppendResponse response) {
-        raft.getLogWriter().flush(); // Flush even for a heartbeat, because its response also acknowledges the entries that were written earlier.
+        // Flush even for a heartbeat, because its response also acknowledges the entries that were written earlier.
+        raft.getLogWriter().flush();
         if (!request.entries().isEmpty()) {
             mark(raft.getLogWriter().getLastIndex());
         }

@@ -49,7 +49,9 @@ final class ApplyThrottle extends RaftServiceManager {
         Object idle = place.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
-        reader.set(idle, null); // Dropping the reader releases its buffer. The replaced manager still checks every ten seconds whether to take a snapshot. A future that never completes makes it assume that one is already in progress.
+        reader.set(idle, null); // Dropping the reader releases its buffer.
+        // The replaced manager still checks every ten seconds whether to take a snapshot. A future that never completes
+        // makes it assume that one is already in progress.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext machine =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);

@@ -73,7 +73,9 @@ final class ElectionBackoff {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(failedElections - 1).toNanos()) {
-            since = now; // Restart the stable period, because the next shorter election timeout would have expired during this silence.
+            // Restart the stable period, because the next shorter election timeout would have expired during this
+            // silence.
+            since = now;
         } else if (now - since >= STABLE_TIME.toNanos()) {
             failedElections = Math.max(0, failedElections - 1);
             stable = failedElections == 0;

@@ -140,7 +140,9 @@ final class ElectionTimer {
             await(role, timeoutNanos);
         } else if (raft.getFirstCommitIndex() == 0 || raft.getState() == RaftContext.State.READY) {
             fire();
-        } else { // This node is still applying entries that were committed before it started, so it cannot start an election yet.
+        } else {
+            // This node is still applying entries that were committed before it started, so it cannot start an election
+            // yet.
             run(role, null);
         }
     }

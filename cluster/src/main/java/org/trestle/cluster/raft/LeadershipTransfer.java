@@ -112,7 +112,8 @@ final class LeadershipTransfer {
     }
 
     private void release(CompletableFuture<Void> done) {
-        List<MemberId> voters = voters(); // Sort the voters again, because their match indexes may have changed while the entries were being committed.
+        // Sort the voters again, because their match indexes may have changed while the entries were being committed.
+        List<MemberId> voters = voters();
         if (voters.isEmpty()) {
             done.complete(null);
             return;

@@ -109,7 +109,9 @@ final class LightweightHeartbeats {
                 heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
-            } // A node that does not follow the sender does not answer. The sender then falls back to a full Atomix heartbeat, whose response tells it why.
+            }
+            // A node that does not follow the sender does not answer. The sender then falls back to a full Atomix
+            // heartbeat, whose response tells it why.
         });
         transport.onMessage(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {

@@ -51,7 +51,8 @@ final class MachineService implements PrimitiveService {
 
             @Override
             public int read(byte[] bytes, int offset, int length) {
-                input.read(bytes, offset, length); // The whole length can be read, because SnapshotBody never requests bytes beyond the end of the input.
+                // The whole length can be read, because SnapshotBody never requests bytes beyond the end of the input.
+                input.read(bytes, offset, length);
                 return length;
             }
         });

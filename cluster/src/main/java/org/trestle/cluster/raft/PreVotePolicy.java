@@ -128,7 +128,9 @@ final class PreVotePolicy {
     }
 
     private CompletableFuture<PollResponse> delegatePreVote(PollRequest request) {
-        clock.giveUpLeader(); // Treat the leader as lost, because this node would otherwise refuse the vote request that follows the pre-vote.
+        // Treat the leader as lost, because this node would otherwise refuse the vote request that follows the
+        // pre-vote.
+        clock.giveUpLeader();
         return raft.getRaftRole().onPoll(request);
     }
 

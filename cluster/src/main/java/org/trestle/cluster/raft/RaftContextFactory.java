@@ -68,7 +68,8 @@ final class RaftContextFactory {
                         @Override
                         public long setCommitIndex(long index) {
                             if (index > getCommitIndex()) {
-                                getLogWriter().flush(); // Flush first, because a leader counts its own log towards the quorum.
+                                // Flush first, because a leader counts its own log towards the quorum.
+                                getLogWriter().flush();
                             }
                             long before = super.setCommitIndex(index);
                             if (index > before) {

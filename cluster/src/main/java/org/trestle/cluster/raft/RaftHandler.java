@@ -126,7 +126,9 @@ final class RaftHandler {
             return CompletableFuture.completedFuture(RaftLink.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
-            member.resetFailureCount(); // The member is reachable again. Without this reset, the leader would wait for up to a minute before it contacts the member.
+            // The member is reachable again. Without this reset, the leader would wait for up to a minute before it
+            // contacts the member.
+            member.resetFailureCount();
         }
         if (message instanceof AppendRequest request) {
             parts.space.check();

@@ -153,7 +153,8 @@ final class SnapshotOnDisk extends Snapshot {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);
             channel.close();
-            if (!files.has(index())) { // If a snapshot at this index or a later one already exists, Atomix deletes this one, so it is not renamed.
+            // If a snapshot at this index or a later one already exists, Atomix deletes this one, so it is not renamed.
+            if (!files.has(index())) {
                 file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
                 DurableFiles.force(whole.resolveSibling(""));
             }

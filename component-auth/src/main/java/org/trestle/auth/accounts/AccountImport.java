@@ -125,7 +125,9 @@ final class AccountImport {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
-        int before = 0; // This counts the accounts that an earlier attempt has already written, although its commit was reported as failed.
+        // This counts the accounts that an earlier attempt has already written, although its commit was reported as
+        // failed.
+        int before = 0;
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(TableAccounts.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
