@@ -141,8 +141,8 @@ final class Bridge {
     }
 
     /**
-     * Waits until older connections have no unread input. When the active connection changes, the last stanzas on the
-     * previous one must be handled first to preserve the order.
+     * Waits, up to a timeout, until the connections that are older than {@code line} have no unread input. When the
+     * active connection changes, the last stanzas on the previous one must be handled first to preserve the order.
      */
     void awaitOlder(BridgeConnection line) {
         long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;

@@ -25,7 +25,10 @@ import org.trestle.deploy.history.Ranges;
 public final class OperatorWrites {
     private static final String PREFIX = "probe" + ProcessHandle.current().pid() + "x";
     private static final Pattern NAME = Pattern.compile("(?m)" + PREFIX + "([0-9]{1,9})$");
-    /** When a history is recorded, another node is read after this many commands. */
+    /**
+     * The number of writes between two reads. Reads happen only while a history is recorded, and use a different node
+     * than the preceding write.
+     */
     private static final int WRITES_PER_READ = 5;
 
     private final List<Path> directories;
@@ -85,7 +88,10 @@ public final class OperatorWrites {
         }
     }
 
-    /** Records the values on a node, unless the node reports that its state may be stale. */
+    /**
+     * Lists the call bridges on a node and records their numbers in the history, unless the node reports that its state
+     * may be stale.
+     */
     private void read(Path directory) {
         try {
             NodeConsole.Answer list = NodeConsole.execute(directory, "callbridge", "list");
@@ -105,7 +111,7 @@ public final class OperatorWrites {
         }
     }
 
-    /** Records the values on every node. Call this only after the writes have stopped. */
+    /** Records in the history which call bridges each node lists. Call this only after the writes have stopped. */
     public void readAll() {
         directories.forEach(this::read);
     }

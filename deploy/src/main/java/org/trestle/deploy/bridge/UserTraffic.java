@@ -40,7 +40,10 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     private final AtomicInteger newLogins = new AtomicInteger();
     private final AtomicInteger left = new AtomicInteger();
 
-    /** By sender and receiver: the ID of the last message, until it is delivered or returned. */
+    /**
+     * Maps each pair of sender and receiver to the ID of the last message between them. The entry is removed when that
+     * message is delivered or returned.
+     */
     private final Map<String, String> inFlight = new ConcurrentHashMap<>();
 
     private @Nullable ScheduledFuture<?> sending;
@@ -140,7 +143,10 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
         sending = timer.scheduleAtFixedRate(this::sendAll, 0, millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Each user changes its presence in the room every {@code millis}. Messages behind a presence wait for its commit. */
+    /**
+     * Makes each user change its presence in the room every {@code millis}. Messages that follow a presence must wait
+     * until that presence is committed.
+     */
     public void changePresence(long millis) {
         timer.scheduleAtFixedRate(
                 () -> people.values().forEach(person -> person.presence(room, Long.toString(System.nanoTime()))),

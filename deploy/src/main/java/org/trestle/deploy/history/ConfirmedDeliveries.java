@@ -7,15 +7,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which deliveries the server knows about. A delivery is confirmed when the client has acknowledged it in the
- * same session, and the server has acknowledged a message that the client sent afterwards.
+ * Tracks the deliveries for which the server has certainly received the client's acknowledgement. That is certain when
+ * the client has acknowledged the delivery in the same session, and the server has acknowledged a message that the
+ * client sent afterwards.
  */
 final class ConfirmedDeliveries {
 
     /**
      * A client's acknowledgement.
      *
-     * @param letter the first message that the client sent after it
+     * @param letter the first message that the client sent after the acknowledgement; null until it sends one
      */
     private record ClientAck(long line, @Nullable MessageKey letter) {}
 

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Detects the exception to the delivery guarantee: two nodes fail before the cluster has fully recovered. A session on
- * one of them may have lost its replica too, and the other node may have held messages for it. The exception does not
- * apply to sessions on the third node.
+ * Detects the exception to the delivery guarantee: a second node fails before the cluster has fully recovered from the
+ * first failure. A session on one failed node may then have lost its replica too, and the other failed node may have
+ * held messages for that session. The exception does not apply to sessions on the surviving node.
  */
 final class DoubleFailures {
     /** The part of the history between two events that report a fully healthy cluster ({@code whole}). */

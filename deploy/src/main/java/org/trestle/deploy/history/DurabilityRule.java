@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A value that was acknowledged, or that any node has returned once, is returned by every node afterwards. A single
- * operator writes and reads sequentially. A rollback discards the values that were not known when the backup began.
+ * Once a write was acknowledged, or any node has returned its value in a read, every later read on any node must return
+ * that value. A single operator writes and reads sequentially. After a rollback to a backup, only the values that had
+ * been acknowledged or read when the backup began are still required.
  */
 final class DurabilityRule extends HistoryRule {
     private final NavigableMap<Long, HistoryEvent> known = new TreeMap<>();
@@ -17,7 +18,10 @@ final class DurabilityRule extends HistoryRule {
     private Set<Long> backedUp = Set.of();
     private long lastAttempt;
 
-    /** Values up to this number may have been discarded by a rollback, unless they are known already. */
+    /**
+     * The highest value that a rollback may have discarded. Acknowledging or reading a value up to this number does not
+     * add it to {@link #known}, the values that every read must return.
+     */
     private long uncertainThrough;
 
     DurabilityRule() {

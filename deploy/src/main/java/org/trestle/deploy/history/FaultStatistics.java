@@ -26,15 +26,18 @@ final class FaultStatistics {
     }
 
     private final Map<String, Kind> kinds = new LinkedHashMap<>();
-    /** A message is counted under the fault during which it was sent, whenever it is acknowledged or delivered. */
+    /**
+     * Maps each message to the kind of fault during which it was sent. The message is counted there even if it is
+     * acknowledged or delivered later.
+     */
     private final Map<MessageKey, Kind> sentDuring = new HashMap<>();
 
     private final Kind beforeFaults = new Kind();
     private final Set<String> loggedIn = new HashSet<>();
     private Kind current = beforeFaults;
     /**
-     * The time of each user's last output from a node. {@link #silence} is the longest gap since the current fault
-     * began.
+     * The time at which each user last received output from a node. {@link #silence} is the longest gap between two
+     * outputs to one user since the current fault began.
      */
     private final Map<String, Long> answered = new HashMap<>();
 

@@ -31,7 +31,7 @@ final class FencingRule extends HistoryRule {
         stalls.accept(event);
         switch (event.type()) {
             case BEGINS -> {
-                sent.clear(); // Messages that were sent before the fault began are within the lease.
+                sent.clear(); // Messages sent before the fault were sent while the lease was valid.
                 if (event.arguments().size() > 1) {
                     isolated.put(event.node(), event);
                 }
@@ -54,7 +54,7 @@ final class FencingRule extends HistoryRule {
     @Override
     void end() {
         for (Late each : late) {
-            // On a paused machine the node may also have read its last heartbeat late.
+            // If the host was paused, the node may have read its last heartbeat late, which extends its lease.
             if (stalls.isAfter(each.sentMicros, limit(each.cut))) {
                 reportViolation(
                         each.answer.node() + " served " + each.answer.actor() + " a stanza that was sent "

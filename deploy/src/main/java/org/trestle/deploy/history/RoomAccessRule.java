@@ -6,10 +6,13 @@ import java.util.Map;
 
 /** A user who has left a room receives nothing from it, and the history of a room is delivered only when a user joins. */
 final class RoomAccessRule extends HistoryRule {
-    /** By client and room: the confirmation that the client has left. */
+    /** Maps a client and a room to the event that confirmed that the client has left the room. */
     private final Map<List<String>, HistoryEvent> left = new HashMap<>();
 
-    /** By client and room: the first live message since the client joined. */
+    /**
+     * Maps a client and a room to the first live message (one not from the room history) that the client received after
+     * joining.
+     */
     private final Map<List<String>, HistoryEvent> live = new HashMap<>();
 
     RoomAccessRule() {

@@ -19,8 +19,8 @@ final class SessionSurvivalRule extends HistoryRule {
     private final List<HistoryEvent> departures = new ArrayList<>();
 
     /**
-     * For each client, how many departures from a room are expected, because it asked to leave or lost its session in a
-     * double failure.
+     * For each client, the number of times that it is expected to leave a room: once for each request to leave, and
+     * once for each session that it lost in a double failure.
      */
     private final Map<String, Integer> explained = new HashMap<>();
 

@@ -7,11 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1}, {@code NAME.2} and so on.
+ * Two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1},
+ * {@code NAME.2} and so on.
  *
- * <p>The rule uses only cause and effect, so delays cannot break it. A session has begun when its client receives the result of the bind.
- * It was still alive when its client sent a request that was answered. A replaced session may answer the requests that are already in
- * its socket, so an answer counts only if a further request, sent after it, is answered too.
+ * <p>The rule relies only on causal order, so delays cannot cause a false violation. A session has certainly begun once
+ * its client receives the bind result, and it was certainly alive when its client sent a request that was later
+ * answered. However, a replaced session may still answer requests that are already in its socket. An answer therefore
+ * counts only if the client sends another request after receiving it, and that request is answered too.
  */
 final class SingleOwnerRule extends HistoryRule {
     private static final int MAX_SESSIONS_PER_JID = 8;

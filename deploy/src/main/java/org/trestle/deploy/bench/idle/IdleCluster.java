@@ -68,7 +68,7 @@ final class IdleCluster implements AutoCloseable {
             runCommand(i, "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         for (int i = 0; i < nodes.size(); i++) {
-            restart(i); // Measure a node that started as a cluster member, as it does at every start except the first.
+            restart(i); // Measure a node that starts as a member; only its very first start is not.
         }
     }
 

@@ -21,7 +21,7 @@ final class CpuAffinity {
         return new ProcessBuilder(words);
     }
 
-    /** Pins this process to the other cores. */
+    /** Pins this process to all cores except the first, which is reserved for the server. */
     static void pinToOtherCores() throws IOException {
         if (PINNED) {
             int last = Runtime.getRuntime().availableProcessors() - 1;

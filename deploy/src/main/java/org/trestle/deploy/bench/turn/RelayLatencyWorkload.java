@@ -59,7 +59,8 @@ final class RelayLatencyWorkload implements Workload<TurnBenchmarkServer> {
             if (with.count() == 0 || without.count() == 0) {
                 throw new IOException("no packets arrived");
             }
-            // Subtract the network's median rather than its tail, so that host noise counts against the relay.
+            // Subtract the median latency without a relay, not its 99th percentile, so that delays caused by the host
+            // are attributed to the relay and the result is conservative.
             double added = Math.max(0, with.micros(0.99) - without.micros(0.5));
             String note = String.format(
                     Locale.ROOT,

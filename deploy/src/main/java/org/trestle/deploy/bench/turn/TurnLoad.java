@@ -186,8 +186,10 @@ final class TurnLoad implements AutoCloseable {
     }
 
     /**
-     * Records an arrival and returns its sequence number. {@code before} is the previous number for that client and
-     * direction.
+     * Records the arrival of a packet, and counts any skipped sequence numbers as lost.
+     *
+     * @param before the highest sequence number received so far for this client and direction
+     * @return the highest sequence number including this packet
      */
     long arrived(ByteBuf bytes, int at, long before) {
         long number = bytes.getLong(at);

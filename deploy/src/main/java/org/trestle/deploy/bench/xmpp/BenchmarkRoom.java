@@ -29,13 +29,15 @@ final class BenchmarkRoom {
         return occupants;
     }
 
-    /** Joins with the first user and unlocks the room for the others. */
+    /** Makes the first user join the room and unlock it for the other users. */
     void open() throws IOException {
         enter(0);
         occupants.get(0).request(OPEN.formatted(jid), "result");
     }
 
-    /** Joins with one user and waits for the subject, which is the last stanza that a new occupant receives. */
+    /**
+     * Makes one user join the room, and waits for the subject, which is the last stanza that a new occupant receives.
+     */
     void enter(int person) throws IOException {
         occupants.get(person).request(presence(person), "<subject");
         occupants.get(person).request("", "</message>");

@@ -24,7 +24,10 @@ enum ClientTransport {
         return this == WEB_SOCKET ? server.webSockets() : server.clients();
     }
 
-    /** Returns the address of another node, if there is one. */
+    /**
+     * Returns the address to which receiving clients connect. Except for WebSocket, it is on a second node if the
+     * server has one.
+     */
     InetSocketAddress toOther(XmppBenchmarkServer server) {
         return this == WEB_SOCKET ? server.webSockets() : server.otherClients();
     }

@@ -103,8 +103,8 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Starts reporting the occurrences of {@code end} in each received buffer. Its first byte must not occur in it
-     * again.
+     * Starts reporting how often {@code end} occurs in each received buffer. The first byte of {@code end} must not
+     * appear anywhere else in {@code end}.
      */
     void count(byte[] end, IntConsumer counter) throws IOException {
         CompletableFuture<Void> counting = new CompletableFuture<>();

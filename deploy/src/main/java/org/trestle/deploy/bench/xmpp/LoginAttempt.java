@@ -151,7 +151,10 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
         finish(Outcome.FAILED);
     }
 
-    /** Ends the attempt, unless it has ended already. After a completed login the server closes the connection. */
+    /**
+     * Records the outcome unless one is already recorded. Closes the connection unless the login completed, in which
+     * case the server closes it.
+     */
     void finish(Outcome result) {
         if (outcome != null) {
             return;

@@ -72,7 +72,10 @@ public final class OverloadBench {
      * @param disconnected established clients that lost their connection
      */
     record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
-        /** Returns the higher of the two peak measurements, so that a slow first one cannot improve the result. */
+        /**
+         * Returns the higher of the peak rates measured before and after the overload. Goodput is relative to the peak,
+         * so a peak that was measured too low would inflate it.
+         */
         double peak() {
             return Math.max(before.completedPerSecond(), after.completedPerSecond());
         }

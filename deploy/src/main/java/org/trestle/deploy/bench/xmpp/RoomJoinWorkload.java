@@ -80,11 +80,13 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
             room.occupants().get(i).write(room.leaving(i));
         }
         counter.silence();
-        room.occupants().get(0).write(" "); // This prevents the ping that a client receives after two idle minutes.
+        room.occupants().get(0).write(" "); // Keeps the server from pinging this client after two idle minutes.
         return micros;
     }
 
-    /** Joins with all users and returns the server's CPU time until every presence has been delivered. */
+    /**
+     * Makes all users join the room, and returns the CPU time that the server used until every presence was delivered.
+     */
     private static double enter(
             XmppLoad load, XmppBenchmarkServer server, BenchmarkRoom room, PresenceCounter counter, long periodMicros)
             throws IOException {
