@@ -134,7 +134,8 @@ public record CredentialSnapshot(
         if (!key.valid()) {
             return retiredKeyRefusal(key);
         }
-        // Revocation takes precedence over expiry, because expiry does not end calls in progress.
+        // Report a revocation even if the credentials have also expired, because only a revocation ends calls in
+        // progress.
         boolean expired = now.isAfter(name.expiry());
         Revocation last = revoked.get(name.name());
         if (last == null || !last.refuses(name.generation(), key.epoch())) {

@@ -97,7 +97,10 @@ public final class RefusalTracker<C> {
         }
     }
 
-    /** Counts a refusal for which no details are known. The next line includes it in its count. */
+    /**
+     * Counts a refusal for which no details are known. It is included in the number of suppressed refusals that the
+     * next log line reports.
+     */
     public void countUnlogged() {
         synchronized (lock) {
             rate.skip();

@@ -57,12 +57,18 @@ final class ConnectionBufferBudget {
         }
     }
 
-    /** Measures the tracked connections again, since a socket drains without an event. */
+    /**
+     * Measures the buffers of the tracked connections again. Queued output can drain into a socket without any event
+     * that would update the measurement.
+     */
     void refresh() {
         List.copyOf(tracked).forEach(Tracker::measure);
     }
 
-    /** Closes connections until a quarter of the limit is free, so that this does not run again for each packet. */
+    /**
+     * If the limit is exceeded, closes connections until a quarter of the limit is free. The margin keeps the next
+     * packet from exceeding the limit again.
+     */
     private void shed() {
         refresh();
         if (used() <= limit) {

@@ -20,8 +20,8 @@ import org.trestle.turn.relay.Transport;
 final class CrossLoopForwarder implements SiblingRelays {
 
     /**
-     * The proxies that have an allocation. A datagram from the same client may still be in flight with a separate
-     * proxy.
+     * The proxies that have an allocation, by the client's five-tuple. A datagram that was forwarded before the
+     * client's own loop learned of the allocation arrives with a different proxy object, and finds the right one here.
      */
     private final Map<FiveTuple, ProxyLeg> kept = new ConcurrentHashMap<>();
 

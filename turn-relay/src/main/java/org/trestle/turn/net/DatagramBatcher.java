@@ -23,7 +23,8 @@ public final class DatagramBatcher {
     private static final int MAX_SEGMENTS = 64;
 
     /**
-     * The number of retries when a send reports the ICMP error of an earlier datagram instead of sending the message.
+     * The maximum number of retries of a send. A send can fail without sending anything because the kernel reports the
+     * ICMP error of an earlier datagram.
      */
     private static final int MAX_SEND_RETRIES = 3;
 
@@ -123,7 +124,10 @@ public final class DatagramBatcher {
         dirtyLegCount = 0;
     }
 
-    /** Makes room for {@code slots} datagrams. Must not be called while a received datagram is being processed. */
+    /**
+     * Ensures that {@code slots} slots of the packet memory are free, and sends the queued datagrams first if
+     * necessary. Must not be called while a received datagram is being processed, because its memory may be reused.
+     */
     void reserve(int slots) {
         if (memory.free() < slots) {
             sendAll();
@@ -242,7 +246,8 @@ public final class DatagramBatcher {
         int entry = firstEntry[message];
         socket.runs().refused(error, outbox.length[entry]);
         for (int i = 0; i < entries[message]; i++) {
-            // The iovec table is still in use by the following messages, so this needs a separate header.
+            // The remaining messages of the batch still use the iovec table, so each datagram is sent with a separate
+            // header.
             single(socket, entry);
             entry = outbox.next[entry];
         }

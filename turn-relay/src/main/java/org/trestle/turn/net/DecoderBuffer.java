@@ -41,7 +41,10 @@ public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
         return merged;
     }
 
-    /** Unlike netty's merging, this drops the bytes that have been decoded whenever the buffer has to grow. */
+    /**
+     * Appends {@code in} to {@code cumulation}. Unlike netty's {@code MERGE_CUMULATOR}, this method discards the
+     * already decoded bytes whenever the buffer has to grow.
+     */
     private static ByteBuf merge(ByteBufAllocator allocator, ByteBuf cumulation, ByteBuf in) {
         if (!cumulation.isReadable() || in.readableBytes() <= cumulation.writableBytes()) {
             return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, cumulation, in);

@@ -55,8 +55,8 @@ final class DtlsEngine {
     }
 
     /**
-     * Limits the packet size so that the handshake fits every path. Call this between the first ClientHello and the one
-     * with the cookie.
+     * Limits the packet size so that handshake datagrams fit the MTU of every path. Call this after the first
+     * ClientHello, and before the second one, which carries the cookie.
      */
     void useHandshakePacketSize() {
         packetSize(HANDSHAKE_DATAGRAM_BYTES);

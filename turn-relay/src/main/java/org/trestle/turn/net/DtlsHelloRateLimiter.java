@@ -4,9 +4,9 @@ import org.trestle.turn.relay.NetworkRateLimiter;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Limits the rate of DTLS ClientHello messages on one event loop. Each costs as much as a dozen packets, and its sender
- * is unverified. One network may use a quarter of the rate, so that it cannot lock out the others. Confined to one
- * event loop.
+ * Limits the rate of DTLS ClientHello messages on one event loop. Processing one costs as much as a dozen ordinary
+ * packets, and its source address is unverified. One source network may use only a quarter of the rate, so that it
+ * cannot lock out other networks. Confined to one event loop.
  */
 final class DtlsHelloRateLimiter {
     private static final int SHARES = 4;

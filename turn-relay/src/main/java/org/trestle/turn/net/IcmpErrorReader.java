@@ -72,8 +72,8 @@ final class IcmpErrorReader {
             paused = !on;
             seen = 0;
         } catch (IOException e) {
-            // The kernel accepted this option when the socket was opened. At worst, clients receive no further ICMP
-            // errors.
+            // Failure is unexpected, because the kernel accepted this option when the socket was opened. At worst,
+            // clients receive no further ICMP errors.
             paused = true;
         }
     }

@@ -40,8 +40,8 @@ final class PacketMemory {
     }
 
     /**
-     * Allocates memory without touching it. Java would zero it and thereby commit every page: 17 MB on a node with two
-     * event loops.
+     * Allocates native memory without writing to it. {@link ByteBuffer#allocateDirect}, the fallback, zeroes the memory
+     * and thereby commits every page, which costs 17 MB on a node with two event loops.
      */
     private static ByteBuffer allocateUntouched(int size) {
         try {

@@ -32,10 +32,12 @@ public final class TurnTls {
     public static final String ALPN_STUN = "stun.nat-discovery";
 
     /**
-     * The number of DTLS contexts, a power of two. A cookie is valid for one context, and a secret hash of the client's
-     * address selects the context. A cookie issued to one address is therefore valid for only one in this many other
-     * addresses, and an attacker cannot predict which. Trying all contexts must cost more than the traffic that a
-     * spoofed address then receives: a few kilobytes, retransmitted a few times. Contexts are created on first use.
+     * The number of DTLS contexts, a power of two. Contexts are created on first use.
+     *
+     * <p>A cookie is valid only in the context that issued it, and a secret hash of the client's address selects the
+     * context. An attacker who obtains a cookie can therefore use it for only one in this many spoofed addresses, and
+     * cannot predict which. The number must be so large that trying a cookie from every context costs the attacker more
+     * traffic than the victim then receives: a few kilobytes, retransmitted a few times.
      */
     static final int DTLS_CONTEXTS = 1_024;
 
@@ -85,9 +87,9 @@ public final class TurnTls {
     }
 
     /**
-     * Creates only the TLS context, for a port that the relay shares with other protocols; see
-     * {@link RelayServer#adopt}. The JDK context is built here and passed to netty, because netty's builder first tests
-     * a key of its own, which takes longer than everything else here.
+     * Creates only the TLS context, without DTLS, for a port that the relay shares with other protocols; see
+     * {@link RelayServer#adopt}. This method builds the JDK context itself and passes it to netty, because netty's
+     * builder first runs a test with a key of its own, which takes longer than the rest of the setup.
      */
     public static SslContext streams(KeyManager keys) throws SSLException {
         return new JdkSslContext(

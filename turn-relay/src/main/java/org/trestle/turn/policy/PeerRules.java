@@ -148,8 +148,8 @@ public final class PeerRules implements PeerPolicy {
     }
 
     /**
-     * Returns whether the port is in the range of a cluster relay. All nodes use the same service ports, so this host's
-     * service ports are excluded for them too.
+     * Returns whether the address belongs to a relay of the cluster and the port is in that relay's port range. This
+     * host's service ports are excluded on every relay, because all nodes use the same service ports.
      */
     private boolean isRelayed(long high, long low, int port) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low) && relay.has(port))

@@ -106,8 +106,9 @@ final class ProbeClient implements Closeable {
     }
 
     /**
-     * Verifies that the relay answers, without credentials. It sends an Allocate request, whose challenge the relay
-     * records, and then learns the server-reflexive address from a Binding request.
+     * Verifies without credentials that the relay answers. This method first sends an Allocate request, which the relay
+     * answers with a challenge and records. It then learns this client's server-reflexive address from a Binding
+     * request.
      */
     void ping() throws ProbeFailedException {
         exchange(StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));
