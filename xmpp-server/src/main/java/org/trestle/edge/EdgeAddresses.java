@@ -21,7 +21,10 @@ import org.trestle.node.turn.TurnConfig;
 public final class EdgeAddresses {
     private EdgeAddresses() {}
 
-    /** The relay listens on both interfaces, and opens its relayed ports on the outer one. */
+    /**
+     * Plans the addresses of the edge's TURN relay. By default, the relay listens on both the inner and the outer
+     * address, and opens its relayed ports on the outer one.
+     */
     public static RelayPlan relayPlan(EdgeConfig edge, TurnConfig turn) throws ConsoleException {
         List<InetAddress> own = RelayAddressPlanner.hostAddresses();
         requireOwn(edge.inner(), "inner", own);

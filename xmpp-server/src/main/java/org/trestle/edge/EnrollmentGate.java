@@ -81,7 +81,9 @@ final class EnrollmentGate implements ClusterGate {
         return pinned.equals(fingerprint);
     }
 
-    /** Notices whether the enrollment was reset. */
+    /**
+     * Reads the enrollment from the data directory again, asynchronously, so that {@link #isPinned} reflects a reset.
+     */
     void refresh() {
         decide(enrollment -> null);
     }

@@ -61,7 +61,10 @@ final class RelaySightings implements RelayEventListener {
         }
     }
 
-    /** If the edge's public address is itself a private one, its clients have private addresses too. */
+    /**
+     * Returns whether the address may belong to an outside client or peer. A private address qualifies only if the
+     * edge's advertised address is private too, because its outside clients then have private addresses.
+     */
     private boolean mayBeOutside(InetAddress address) {
         return !AddressScope.isInternal(NetUtil.toAddressString(address))
                 || AddressScope.isInternal(NetUtil.toAddressString(plan.advertisedAddress()));

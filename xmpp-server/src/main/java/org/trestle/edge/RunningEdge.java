@@ -49,7 +49,10 @@ public final class RunningEdge implements AutoCloseable {
     private static final int MAX_QUEUED_DECISIONS = 256;
     private static final int QUEUED_DATA_PERCENT = 25;
 
-    /** A forwarded client needs about a quarter of this. */
+    /**
+     * The heap allowed per connection when the connection limit is derived from the heap size. A forwarded client
+     * actually uses about a quarter of this amount.
+     */
     private static final int HEAP_BYTES_PER_CONNECTION = 16 * 1024;
 
     private final ExecutorService worker = new ThreadPoolExecutor(
@@ -149,7 +152,10 @@ public final class RunningEdge implements AutoCloseable {
         return new ServerIdentity(made.key(), List.of(made.certificate()), "self.key", "self.crt", null);
     }
 
-    /** Notices whether {@code trestle edge init --reset} has ended the enrollment. Call this periodically. */
+    /**
+     * Reads the enrollment again, to detect that {@code trestle edge init --reset} has ended it. Call this
+     * periodically.
+     */
     public void checkEnrollment() {
         gate.refresh();
     }

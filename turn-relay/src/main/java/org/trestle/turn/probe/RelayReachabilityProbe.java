@@ -26,7 +26,10 @@ public final class RelayReachabilityProbe {
     private static final int WAIT_MILLIS = 500;
     private static final int PAYLOAD_BYTES = 32;
 
-    /** The wait for a packet that has already had the time to arrive. */
+    /**
+     * The minimum time to wait for a packet. It applies when the overall timeout has run out, so that a packet that has
+     * already arrived is still read.
+     */
     private static final int POLL_MILLIS = 3;
 
     private final SecureRandom random;
@@ -158,7 +161,7 @@ public final class RelayReachabilityProbe {
         try {
             client.close();
         } catch (IOException alreadyClosed) {
-            // The allocation then ends with its connection, or when its lifetime expires.
+            // The relay ends the allocation anyway, when the connection closes or the lifetime expires.
         }
     }
 }

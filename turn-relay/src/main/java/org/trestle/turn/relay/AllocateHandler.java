@@ -271,8 +271,8 @@ final class AllocateHandler {
     }
 
     /**
-     * Opens a socket for each address family. One is sufficient; ADDRESS-ERROR-CODE reports why the other failed (RFC
-     * 8656 section 7.2).
+     * Opens a socket for each address family. The allocation succeeds if at least one socket opens, and
+     * ADDRESS-ERROR-CODE then reports why the other failed (RFC 8656 section 7.2).
      */
     private @Nullable RelayRefusal openBoth(AllocateRequest parsed, Allocation allocation) {
         for (AddressFamily family : AddressFamily.values()) {

@@ -35,11 +35,12 @@ public final class DirectRoutes {
     }
 
     /**
-     * Returns the public address under which {@code allocation} knows this sender, or null if the sender's address
-     * needs no translation. The port of the result is meaningless.
+     * Returns the public address under which the client of {@code allocation} knows this sender, or null if the
+     * sender's address needs no translation. The port of the result is meaningless.
      *
-     * <p>A media server may share a host and a port range with a relay. The sender therefore keeps its address if the
-     * client has bound a channel to it, or has no permission for the public address.
+     * <p>The sender need not be a relay, because a media server may share a host and a port range with one. The address
+     * is therefore not translated if the client has bound a channel to the untranslated address, or has no permission
+     * for the public address.
      */
     @Nullable
     TransportAddress sourceFor(Allocation allocation, HeldPorts held, long high, long low, int port) {

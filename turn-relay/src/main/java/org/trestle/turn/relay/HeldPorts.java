@@ -17,7 +17,8 @@ public interface HeldPorts {
     boolean holds(int port, AddressFamily family, boolean tcp);
 
     /**
-     * Returns the number of ports released so far. While it is unchanged, no result of {@link #holds} changes to false.
+     * Returns the number of ports released so far. As long as this number is unchanged, every port for which
+     * {@link #holds} returned true is still held.
      */
     default long releases() {
         return 0;

@@ -15,8 +15,8 @@ final class Permission {
     final boolean dependsOnPort;
 
     /**
-     * The number of channel bindings that refer to this permission. While there are any, this object is refreshed
-     * instead of being replaced.
+     * The number of channel bindings that refer to this permission. While it is positive, the permission stays in its
+     * table even after it has expired, so that a renewal updates the object that the bindings refer to.
      */
     int channels;
 

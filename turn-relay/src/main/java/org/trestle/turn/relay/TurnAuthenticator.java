@@ -124,7 +124,10 @@ final class TurnAuthenticator {
         return hash != null && hash.length != USERHASH_BYTES ? "USERHASH has " + hash.length + " bytes" : "";
     }
 
-    /** Returns the algorithm from which the key was derived, or null if the selection was tampered with in transit. */
+    /**
+     * Returns the password algorithm with which the client derived its key. Returns null if PASSWORD-ALGORITHM is
+     * invalid, or if PASSWORD-ALGORITHMS differs from what this relay offered, which indicates tampering in transit.
+     */
     private static @Nullable PasswordAlgorithm algorithm(StunMessage request, byte[] nonce) {
         byte[] chosen = request.value(AttributeType.PASSWORD_ALGORITHM);
         byte[] offered = request.value(AttributeType.PASSWORD_ALGORITHMS);

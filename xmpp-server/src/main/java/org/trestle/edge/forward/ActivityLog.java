@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 
-/** Counts events by label, and remembers the latest peer of the most recent labels. Confined to the event loop. */
+/**
+ * Counts events by label, and records the peer and the time of each label's latest event. Only the most recently used
+ * labels are kept. Confined to the event loop.
+ */
 final class ActivityLog {
     private static final int MAX_LABELS = 10;
 

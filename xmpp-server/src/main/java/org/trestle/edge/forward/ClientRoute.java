@@ -57,7 +57,10 @@ record ClientRoute(Destination destination, String serverName) {
         return turn ? RELAY : UNKNOWN;
     }
 
-    /** Browsers send no ALPN protocol for TURN, so the relay is also selected by its host name. */
+    /**
+     * Routes a TLS connection by its ALPN protocols and its SNI name. Browsers send no ALPN protocol for TURN, so the
+     * relay's host name also selects the relay.
+     */
     private static ClientRoute of(ClientHello hello, Set<String> published, EdgeProfile profile) {
         List<String> protocols = hello.protocols();
         if (protocols.contains(TurnTls.ALPN_TURN) || protocols.contains(TurnTls.ALPN_STUN)) {

@@ -28,7 +28,10 @@ import org.trestle.edge.protocol.EdgeReport;
 final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessage> {
     private static final Logger log = LoggerFactory.getLogger(ControlLinkHandler.class);
 
-    /** A node that leaves more than this unread gets no new clients and no replies. */
+    /**
+     * The limits for output that a node has not read from its control link. A node that exceeds the high water mark
+     * gets no new clients and no replies until the output falls below the low one.
+     */
     private static final WriteBufferWaterMark UNREAD_BYTES = new WriteBufferWaterMark(512 * 1024, 1024 * 1024);
 
     private final Dependencies edge;

@@ -38,12 +38,18 @@ import org.trestle.net.Transports;
 public final class Forwarder {
     private static final Logger log = LoggerFactory.getLogger(Forwarder.class);
 
-    /** The limits for connections to the tunnel port that have not authenticated yet. A node dials many at once. */
+    /**
+     * The limits, in total and per address, for connections to the tunnel port that have not authenticated yet. They
+     * are high because a node opens many data connections at once.
+     */
     private static final int MAX_PENDING_TUNNEL_CONNECTIONS = 10_000;
 
     private static final int MAX_PENDING_TUNNEL_CONNECTIONS_PER_ADDRESS = 2_000;
 
-    /** A buffer that most stanzas do not fill saves a second system call, which would find nothing more to read. */
+    /**
+     * The minimum size of a read buffer, which is larger than most stanzas. A read that fills its buffer causes a
+     * second system call, which would usually find nothing more to read.
+     */
     private static final int MIN_READ_BYTES = 2048;
 
     private final EventLoopGroup group = Transports.group(1, "edge");
@@ -137,7 +143,10 @@ public final class Forwarder {
         return new SwitchableListener(bootstrap, address);
     }
 
-    /** Also runs on every tick, which retries a port that could not be opened. */
+    /**
+     * Opens or closes the public ports, depending on whether the edge currently accepts clients. This method also runs
+     * on every tick, to retry a port that could not be opened.
+     */
     private void updatePublicPorts() {
         boolean wanted = nodes.acceptsClients();
         if (wanted == accepting && failing.isEmpty()) {

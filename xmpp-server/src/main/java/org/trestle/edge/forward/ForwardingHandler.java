@@ -31,7 +31,10 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
 
     private static final Logger log = LoggerFactory.getLogger(ForwardingHandler.class);
 
-    /** The flow control below replaces netty's, whose writability events would cost time on every message. */
+    /**
+     * Water marks that are never reached, which disables netty's writability events. This handler does its own flow
+     * control, and those events would cost time on every message.
+     */
     private static final WriteBufferWaterMark NEVER_UNWRITABLE =
             new WriteBufferWaterMark(Integer.MAX_VALUE - 1, Integer.MAX_VALUE - 1);
 
@@ -88,7 +91,10 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
         }
     }
 
-    /** Netty reads on despite the pause if the sender has closed its socket, so each queued buffer is charged. */
+    /**
+     * Stops reading the source until the target has accepted the queued data. Netty keeps reading a paused socket whose
+     * sender has closed it, so this method can run repeatedly, and each call charges one buffer to the budget.
+     */
     private void pause() {
         source.config().setAutoRead(false);
         budget.charge(this);
@@ -99,7 +105,10 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
         });
     }
 
-    /** Netty removes a socket whose input has ended from epoll, and fails if it is then asked to read. */
+    /**
+     * Resumes reading the source unless its input has ended. Netty removes such a socket from epoll, and fails if it is
+     * then asked to read.
+     */
     private void resume() {
         if (source.isActive() && !source.isInputShutdown()) {
             source.config().setAutoRead(true);

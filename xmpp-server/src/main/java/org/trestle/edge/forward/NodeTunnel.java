@@ -68,7 +68,10 @@ final class NodeTunnel {
         silentTicks = 0;
     }
 
-    /** Returns the number of ticks since the last heartbeat. Ticks are counted so that a pause of the edge itself is not. */
+    /**
+     * Counts a timer tick, and returns the number of ticks since the node's last heartbeat. The timeout uses ticks
+     * instead of elapsed time, so that a pause of the edge itself does not count against the node.
+     */
     int tick() {
         return ++silentTicks;
     }
@@ -101,7 +104,10 @@ final class NodeTunnel {
         }
     }
 
-    /** Returns the node's rendezvous hash for a client. It depends only on the node's name, so all edges choose alike. */
+    /**
+     * Returns the node's rendezvous hash for a client. The only property of the node that it uses is the name, so all
+     * edges choose the same node for a client.
+     */
     long score(long clientHash) {
         return mix(seed ^ mix(clientHash));
     }

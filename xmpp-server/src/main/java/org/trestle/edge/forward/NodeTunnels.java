@@ -31,7 +31,10 @@ final class NodeTunnels {
 
     private static final Logger log = LoggerFactory.getLogger(NodeTunnels.class);
 
-    /** A cluster has far fewer nodes, but a restarted node is listed twice until its previous run has timed out. */
+    /**
+     * The maximum number of registered nodes. It is far above the size of a cluster, because a restarted node is
+     * registered twice until the entry of its previous process times out.
+     */
     private static final int MAX_NODES = 64;
 
     private final EventLoop loop;
@@ -93,7 +96,8 @@ final class NodeTunnels {
             return;
         }
         log.info("the control link of node {} has closed", node.name());
-        // If the node sent an outdated policy, it can no longer correct it.
+        // The disconnected node may have sent an outdated policy that it can no longer correct, so apply the policy of
+        // a member that still accepts clients.
         servingMembers().findFirst().ifPresent(other -> {
             EdgePolicy current = other.policy();
             if (current != null) {
@@ -114,10 +118,12 @@ final class NodeTunnels {
     }
 
     /**
-     * Applies the latest policy. Each node sends every change, so the edge converges on the current one.
+     * Applies a policy that a node has sent. Each node sends every change, so the edge converges on the current policy.
      *
-     * <p>A node that has left the cluster, and a cluster that was restored from a backup, still have the key. They replace the
-     * current cluster only if none of its nodes serves, or if they have more members, so clients are never split between the two.
+     * <p>A node that has left the cluster, or a cluster that was restored from a backup, still has the cluster's key
+     * and can connect. The policy of such a foreign node is applied only if no current member accepts clients, or if it
+     * lists more members than the current policy. The edge thus serves one cluster at a time, and clients are never
+     * split between two.
      */
     void configure(NodeTunnel node, EdgePolicy received) {
         node.policy(received);
@@ -132,7 +138,7 @@ final class NodeTunnels {
         onChange.run();
     }
 
-    /** Discards everything that belongs to the cluster. */
+    /** Closes all control links and clients, discards the cluster's policy, and ends all TURN allocations. */
     void revoke(String reason) {
         log.warn("{}; closing all connections and ending all allocations", reason);
         List<NodeTunnel> nodes = List.copyOf(byInstance.values());

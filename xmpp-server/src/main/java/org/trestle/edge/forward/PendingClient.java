@@ -29,7 +29,10 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     /** The time within which a client must send enough to be routed, and be forwarded. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Netty reads on despite a pause if the client has closed its socket, so the buffer needs its own limit. */
+    /**
+     * The maximum input buffered for a client that is not forwarded yet. Pausing the socket is not enough to bound it,
+     * because netty keeps reading a paused socket that the client has closed.
+     */
     private static final int MAX_BUFFERED_BYTES = 64 * 1024;
 
     /** A fatal TLS alert, unrecognized_name (RFC 6066 3). */
@@ -58,7 +61,10 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
             QueuedDataBudget budget,
             ForwarderJournal journal) {}
 
-    /** Holds the connection's place in the admission limits, which outlives this handler. */
+    /**
+     * Releases the connection's admission ticket when the connection closes. It is a separate object because the
+     * connection stays open after this handler has been removed.
+     */
     private static final class AdmissionSlot implements ChannelFutureListener {
         Admission.Ticket ticket;
 
@@ -199,7 +205,8 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     }
 
     private void passToRelay() {
-        // The relay has its own limits, and its event loop must not touch the state of this one.
+        // Release the admission ticket now. The relay has its own limits, and after the handover the close listener
+        // would run on the relay's event loop, which must not touch the forwarder's state.
         channel.closeFuture().removeListener(slot);
         slot.ticket.release();
         timeout.cancel(false);

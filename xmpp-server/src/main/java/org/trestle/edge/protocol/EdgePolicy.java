@@ -12,7 +12,10 @@ import org.trestle.turn.credentials.CredentialSnapshot;
  * @param credentials the TURN keys that were derived for this edge, and the revocations by pseudonym; no static users
  */
 public record EdgePolicy(Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials) {
-    /** The account of the nodes' own test allocations, which are no evidence of outside traffic. No pseudonym is this short. */
+    /**
+     * The account that nodes use for their test allocations, which the edge does not count as outside traffic. It
+     * cannot collide with a user's account, because the pseudonyms that identify users on an edge are longer.
+     */
     public static final String PROBE_ACCOUNT = "probe";
 
     /** The policy of an edge that no node has configured. */
