@@ -122,8 +122,8 @@ public final class Admission {
      * @param close closes the connection if it is displaced later; called on any thread
      */
     public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
-        // Each edge has its own keys, so that it cannot use up the allowance of other clients by reporting their
-        // addresses.
+        // The per-address limit is counted separately for each edge. Otherwise an edge could exhaust the limit of
+        // clients that connect by another path, by reporting their addresses.
         String address = AddressKey.of(peer.client());
         return admit(peer, peer.edge() == null ? address : peer.edge() + "/" + address, close);
     }

@@ -25,7 +25,10 @@ public final class ExporterSecrets implements KeyLogCallback {
 
     private static final String LABEL = "EXPORTER_SECRET ";
 
-    /** Failed handshakes leave their secrets behind. This limit is far above the number of concurrent handshakes. */
+    /**
+     * The maximum number of stored secrets. A limit is needed because nothing removes the secret of a failed handshake.
+     * It is far above the number of concurrent handshakes.
+     */
     private static final int MAX_SECRETS = 4096;
 
     /** The secrets by the native address of their connection. */

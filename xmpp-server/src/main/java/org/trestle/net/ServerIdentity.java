@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param chain the node's certificate, followed by the intermediate certificates
  * @param keyFile the name of the key file as the operator gave it; the same applies to the other file names
- * @param open whether the issuer of the last certificate is missing from the files, even as a root
+ * @param open whether the chain is incomplete: the files do not contain the issuer of its last certificate, either as
+ *     an intermediate or as a root
  */
 public record ServerIdentity(
         PrivateKey key,

@@ -58,8 +58,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(current.identities())) {
-            return; // Only the current and the previous set of certificates are kept for handshakes in progress. TLS
-            // caches the keys of each set separately.
+            return; // A new generation would evict the previous one, which handshakes may still use, and TLS would cache its keys again.
         }
         previous = current;
         current = Generation.of(previous.number() + 1, all);

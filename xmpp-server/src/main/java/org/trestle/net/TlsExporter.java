@@ -51,8 +51,8 @@ public final class TlsExporter {
     }
 
     /**
-     * Whether the session can export keying material. TLS 1.2 is excluded, because it needs an extension that the
-     * session does not reveal.
+     * Returns whether the session can export keying material. TLS 1.2 is excluded, because its channel binding requires
+     * the extended master secret (RFC 9266), and the session does not reveal whether that extension was negotiated.
      */
     public static boolean offeredBy(SSLSession session) {
         return EXPORT != null

@@ -12,12 +12,15 @@ import org.trestle.turn.credentials.SharedKey;
 
 /** The encoding of an {@link EdgePolicy}. */
 final class PolicyFormat {
-    /** The size of the frame is the effective limit. */
+    /** Lists and maps have no limit on their number of elements, because the maximum frame size already bounds them. */
     private static final int MAX_ELEMENTS = Integer.MAX_VALUE;
 
     private PolicyFormat() {}
 
-    /** Writes the policy. Of a key's dates, only the fact that it is retired is sent. */
+    /**
+     * Writes the policy. The creation and retirement times of a key are omitted; only a flag says whether the key is
+     * still valid.
+     */
     static void write(DataOutputStream out, EdgePolicy policy) throws IOException {
         WireFields.list(out, policy.members(), out::writeUTF);
         out.writeBoolean(policy.draining());

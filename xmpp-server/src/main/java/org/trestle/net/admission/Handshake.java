@@ -39,7 +39,10 @@ public final class Handshake {
         return admitted;
     }
 
-    /** Occupies a slot until {@code work}, such as a key derivation or a commit, has completed. */
+    /**
+     * Keeps this handshake's slot from expiring until {@code work}, such as a key derivation or a commit, has
+     * completed.
+     */
     public void awaits(CompletionStage<?> work) {
         if (!work.toCompletableFuture().isDone()) {
             gate.serverWorks(this, work);

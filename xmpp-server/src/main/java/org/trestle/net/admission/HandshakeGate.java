@@ -32,10 +32,11 @@ import org.trestle.net.peer.ConnectionPeer;
  * Admits a bounded number of login handshakes at a time, queues a bounded number, and refuses the rest before any
  * expensive work is done. An admitted handshake is never interrupted. Thread-safe.
  *
- * <p>Two limits pace the admissions. Only a few handshakes start per event loop iteration, so established connections
- * and admitted handshakes are served first when the processors are the bottleneck. Slots bound the handshakes in
- * progress when something else is, such as key derivation or the replicated log. A slot {@linkplain SlotLease expires}
- * while the node waits for the peer, so slow peers cannot hold the slots.
+ * <p>Two limits pace the admissions. First, only a few handshakes start per event loop iteration, so established
+ * connections and admitted handshakes are served first when the processors are the bottleneck. Second, each handshake
+ * in progress occupies one of a fixed number of slots, which bounds the load when the bottleneck is elsewhere, such as
+ * in key derivation or the replicated log. A slot {@linkplain SlotLease expires} while the node waits for the peer, so
+ * slow peers cannot hold the slots.
  */
 public final class HandshakeGate {
     private static final long SWEEP_MILLIS = 50;
@@ -65,13 +66,13 @@ public final class HandshakeGate {
 
     private final SlotLease lease;
 
-    /** Slots that expire, oldest first. */
+    /** The handshakes that hold a slot while the node waits for their peer, oldest first. These slots can expire. */
     private final Set<Handshake> leased = new LinkedHashSet<>();
 
-    /** Slots that are occupied until the node has completed some work. */
+    /** The number of slots whose handshakes wait for work of the node itself. These slots do not expire. */
     private int working;
 
-    /** The handshakes whose event loop has not completed an iteration since they were admitted. */
+    /** The number of handshakes whose event loop has not completed an iteration since they were admitted. */
     private int starting;
 
     private int queued;
@@ -120,7 +121,10 @@ public final class HandshakeGate {
         return peer.isIn(reserved);
     }
 
-    /** Prefers handshakes from this address for a while, because a resumable session has lost its connection from there. */
+    /**
+     * Gives handshakes from this address priority for a while. A resumable session from the address has lost its
+     * connection, so its client is likely to reconnect.
+     */
     public void expectReturn(InetSocketAddress peer) {
         returning.add(AddressKey.of(peer));
     }
@@ -134,8 +138,10 @@ public final class HandshakeGate {
     }
 
     /**
-     * Returns true, and counts a refusal, if a handshake from this address would be refused after {@code ahead} other
-     * accepted connections have requested a slot as new logins.
+     * Returns true, and counts a refusal, if a handshake from this address would be refused.
+     *
+     * @param ahead the number of connections that are already accepted and are expected to request a slot first, as new
+     *     logins
      */
     public boolean refuses(ConnectionPeer peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {

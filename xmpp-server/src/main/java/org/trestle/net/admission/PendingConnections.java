@@ -19,7 +19,10 @@ import org.trestle.cluster.budget.Resource;
  * If all of them are making progress, the new connection is refused, because displacing one would waste the work done for it.
  */
 public final class PendingConnections {
-    /** How long a connection cannot be displaced after its handshake was queued, admitted or authenticated. */
+    /**
+     * The time for which a connection is protected from displacement after its handshake was queued or admitted, or its
+     * peer authenticated.
+     */
     public static final Duration GRACE = Duration.ofSeconds(2);
 
     private final int limit;

@@ -3,9 +3,10 @@ package org.trestle.net.admission;
 import java.time.Duration;
 
 /**
- * Decides how long a handshake keeps its slot while the node waits for the peer: twice as long as the fastest recent login took.
- * When every login is slow, the machine or the network is saturated, and admitting more would make all of them time out. Slow peers
- * cannot lengthen the lease while other clients are fast. Guarded by the lock of the gate.
+ * Decides how long a handshake keeps its slot while the node waits for the peer: twice as long as the fastest recent
+ * login took, within fixed bounds. If even the fastest login is slow, the host or the network is saturated, and the
+ * longer lease avoids admitting more handshakes, which would make all of them time out. Slow peers cannot lengthen the
+ * lease while other clients are fast. Guarded by the lock of the gate.
  */
 final class SlotLease {
     static final Duration MIN = Duration.ofMillis(250);

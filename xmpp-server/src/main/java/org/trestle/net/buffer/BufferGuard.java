@@ -24,13 +24,16 @@ import org.trestle.turn.net.DecoderBuffer;
  * the connection's event loop.
  */
 public final class BufferGuard extends ChannelDuplexHandler {
-    /** The most that may wait behind a full socket buffer, in bytes, except for one HTTP response. */
+    /**
+     * The maximum output, in bytes, that may be queued because the socket buffer is full. HTTP connections are exempt,
+     * because they queue only one response at a time.
+     */
     public static final int MAX_UNREAD_BYTES = 256 * 1024;
 
     /** The approximate cost of a queued write beyond its buffer. */
     private static final int WRITE_OVERHEAD_BYTES = 256;
 
-    /** TLS key updates and WebSocket pongs are no larger than this. */
+    /** The maximum size of a write that is treated as a control reply, such as a TLS key update or a WebSocket pong. */
     private static final int MAX_CONTROL_REPLY_BYTES = 192;
 
     /** Selects which output of the connection counts against the output budget. */
@@ -39,7 +42,10 @@ public final class BufferGuard extends ChannelDuplexHandler {
         BEFORE_LOGIN,
         /** All output, without a limit for the connection, because the server writes one response at a time. */
         HTTP,
-        /** Only the small replies that are written during a read, because the session accounts for its stanzas. */
+        /**
+         * Only small control replies that are written during a read, such as pongs. The session charges its stanzas to
+         * a budget itself.
+         */
         SESSION
     }
 

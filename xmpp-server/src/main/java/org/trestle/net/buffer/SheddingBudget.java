@@ -20,8 +20,8 @@ import org.trestle.cluster.budget.Resource;
  */
 public final class SheddingBudget {
     /**
-     * The consumers of a priority are not shed while they together use less than this fraction of the limit, so that
-     * higher priorities cannot starve them.
+     * The consumers of one priority are not shed while they together use at most the limit divided by this number, so
+     * that higher priorities cannot starve them.
      */
     private static final int SPARED_FRACTION = 8;
 

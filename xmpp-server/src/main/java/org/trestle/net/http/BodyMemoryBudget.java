@@ -8,7 +8,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * allowance. Thread-safe.
  */
 final class BodyMemoryBudget {
-    /** This much of each body is not counted, and is read without checking credentials first. */
+    /**
+     * The number of bytes at the start of each body that are not counted against the budget, and that are read before
+     * credentials are checked.
+     */
     static final int FREE_BYTES = 8192;
 
     private final long limit;

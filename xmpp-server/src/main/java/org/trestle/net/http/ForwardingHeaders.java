@@ -54,7 +54,10 @@ final class ForwardingHeaders {
         return NAMES.stream().anyMatch(headers::contains);
     }
 
-    /** Returns the client entries of one header, which are empty if it names no client. */
+    /**
+     * Returns the client addresses that this header lists, with the nearest proxy's entry first. The list is empty if
+     * the header is absent.
+     */
     List<String> clients(HttpProxies.ClientHeader header) {
         return switch (header) {
             case X_FORWARDED_FOR -> list("x-forwarded-for");

@@ -64,16 +64,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private final BufferGuard guard;
     private final RequestGate gate = new RequestGate(this::wantsInput);
 
-    /** This connection's place in the budget for HTTP connections. */
+    /** The account through which this connection counts against the node's limit on HTTP connections. */
     private final SheddingBudget.Account slot;
 
     private boolean writing;
     private boolean authorizing;
 
-    /** The value of {@link RequestGate#fedBytes} when the decoder last produced something. */
+    /** The value of {@link RequestGate#fedBytes} when the decoder last emitted a part of a request. */
     private long decodedBytes;
 
-    /** The decoder keeps a scratch buffer as large as the longest line that it has seen. */
+    /**
+     * The largest amount of undecoded input so far. It estimates the decoder's scratch buffer, which stays as large as
+     * the longest line that the decoder has seen.
+     */
     private long largestUndecoded;
 
     HttpConnection(HttpServer server, HttpPeer visitor, BufferGuard guard) {
@@ -93,7 +96,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         return closing != null || (answering == null && !writing && !authorizing && waiting.isEmpty());
     }
 
-    /** Returns how much the decoder has received since it last produced something, and remembers the maximum. */
+    /**
+     * Returns the number of bytes that the decoder has received since it last emitted a part of a request, and updates
+     * {@link #largestUndecoded}.
+     */
     private long undecodedBytes() {
         long undecoded = gate.fedBytes() - decodedBytes;
         largestUndecoded =
@@ -127,7 +133,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns the action for {@link HttpRequest#reserve}. */
+    /**
+     * Returns the action for {@link HttpRequest#reserve}. It marks the request as an operator's and the connection as
+     * authenticated, and protects the connection from being shed.
+     */
     private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
         return () -> onLoop(context, () -> {
             request.ofOperator();

@@ -43,8 +43,9 @@ public final class HttpProxies {
     }
 
     /**
-     * Whether a configured proxy writes the requests of this connection. Behind a TCP load balancer, the author is the client that
-     * the PROXY header names, which counts only if it is a configured proxy on another host.
+     * Returns whether the requests on this connection come from a configured HTTP proxy. Behind a TCP load balancer,
+     * {@code author} is the address in the PROXY header, which qualifies only if it is a configured proxy and not a
+     * loopback address.
      */
     boolean isProxy(ConnectionPeer author) {
         return switch (author.path()) {

@@ -39,7 +39,7 @@ public record HttpRequest(
         CompletableFuture<Void> disconnected,
         Runnable reserve) {
 
-    /** Creates a request of a directly connected client that has no connection to protect. */
+    /** Creates a request of a directly connected client, for which {@link #reserve} does nothing. */
     public HttpRequest(
             String method,
             String path,
@@ -70,8 +70,8 @@ public record HttpRequest(
     }
 
     /**
-     * Whether {@link #host} may be copied into links. It may not if a proxy has replaced it with the internal address of this node,
-     * and the client is outside.
+     * Returns whether {@link #host} may be copied into links. The result is false if a proxy has replaced the host with
+     * an internal address and the client is outside the private network.
      */
     public boolean hasUsableHost() {
         return peer.path() != ConnectionPeer.Path.PROXY || AddressScope.isUsable(host, peer);

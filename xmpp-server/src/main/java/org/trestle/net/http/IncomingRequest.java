@@ -201,7 +201,10 @@ final class IncomingRequest {
         return headBytes + (operator ? 0 : 2L * content.size());
     }
 
-    /** Returns the complete request and gives up the body, which a held BOSH request would otherwise keep for a minute. */
+    /**
+     * Returns the complete request and drops this object's copy of the body. Otherwise the body would stay in memory
+     * for the minute that a BOSH request can wait for its response.
+     */
     HttpRequest takeRequest(Runnable reserve) {
         byte[] body = content.toByteArray();
         content = new ByteArrayOutputStream(0);

@@ -91,7 +91,7 @@ final class RequestGate extends ChannelDuplexHandler {
         return queuedBytes;
     }
 
-    /** Returns how much has been passed to the decoder since the connection began. */
+    /** Returns the number of bytes passed to the decoder since the connection began. */
     long fedBytes() {
         return fedBytes;
     }

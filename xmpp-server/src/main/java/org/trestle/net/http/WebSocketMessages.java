@@ -56,7 +56,10 @@ public final class WebSocketMessages extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Fragments are copied, because each of them could keep a much larger receive buffer alive. */
+    /**
+     * Appends a fragment to the current message, and passes the message on when it is complete. Fragments are copied,
+     * because retaining one could keep a much larger receive buffer alive.
+     */
     private void fragment(ChannelHandlerContext context, WebSocketFrame frame) {
         ByteBuf whole = fragments;
         if (whole == null) {

@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import org.trestle.auth.attempts.AddressKey;
 
-/** Limits a log message that peers can trigger to one line a minute for each address, and to a few addresses. Thread-safe. */
+/**
+ * Rate limits a log message that peers can trigger. Each minute, it allows one line per address, for at most
+ * {@link #MAX_ADDRESSES_PER_INTERVAL} addresses. Thread-safe.
+ */
 public final class PeerLogLimiter {
     static final Duration INTERVAL = Duration.ofMinutes(1);
     static final int MAX_ADDRESSES_PER_INTERVAL = 20;

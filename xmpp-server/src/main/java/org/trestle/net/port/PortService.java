@@ -31,8 +31,8 @@ public interface PortService {
     List<String> protocols();
 
     /**
-     * Whether another service takes precedence if a client offers the protocols of both. Some clients offer HTTP to
-     * resemble browsers.
+     * Returns whether this service loses to another one when a client offers the ALPN protocols of both. Some clients
+     * of other protocols also offer HTTP, in order to resemble browsers.
      */
     default boolean yields() {
         return false;
