@@ -19,7 +19,7 @@ import org.trestle.node.logs.Logs;
 /** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
 public final class BridgeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // see Main
+        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
     }
 
     private static final Logger log = LoggerFactory.getLogger(BridgeMain.class);

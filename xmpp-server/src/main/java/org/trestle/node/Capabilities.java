@@ -65,8 +65,8 @@ import org.trestle.node.xmpp.XmppControl;
 import org.trestle.node.xmpp.XmppService;
 
 /**
- * Lists the capabilities that have commands, in start order, which is also the order of help. {@link NodeAdministration}
- * appends the services that serve these commands, such as HTTPS.
+ * Lists the node's capabilities that have console commands. They start in this order, and the help output lists their
+ * commands in the same order. {@link NodeAdministration} appends the services that serve these commands, such as HTTPS.
  */
 final class Capabilities {
     private Capabilities() {}
@@ -169,8 +169,8 @@ final class Capabilities {
     }
 
     /**
-     * Returns the ports to check before the node joins its cluster. A node that cannot serve would only disturb the
-     * others.
+     * Returns the ports whose availability is checked before the node joins its cluster. A node that joined but could
+     * not open its ports would only disturb the other nodes.
      */
     static List<PortCheck.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
         List<PortCheck.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
