@@ -58,7 +58,9 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(current.identities())) {
-            return; // A new generation would evict the previous one, which handshakes may still use, and TLS would cache its keys again.
+            // A new generation would evict the previous one, which handshakes in progress may still use, and TLS
+            // would cache the same keys again.
+            return;
         }
         previous = current;
         current = Generation.of(previous.number() + 1, all);

@@ -68,7 +68,9 @@ final class IdleCluster implements AutoCloseable {
             runCommand(i, "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         for (int i = 0; i < nodes.size(); i++) {
-            restart(i); // Measure a node that starts as a member; only its very first start is not.
+            // Restart each node, so that it is measured after starting as a cluster member. That is the normal case;
+            // only the very first start of a node differs.
+            restart(i);
         }
     }
 
