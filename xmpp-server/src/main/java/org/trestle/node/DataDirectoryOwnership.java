@@ -16,8 +16,8 @@ final class DataDirectoryOwnership {
     private DataDirectoryOwnership() {}
 
     /**
-     * Refuses to run as root in another user's data directory. A node that has always run as root there is left alone,
-     * unless the directory belongs to the package's service.
+     * Refuses to run as root in another user's data directory. Root is allowed if it already owns the cluster state
+     * there, unless the directory is that of the service that the package installs.
      *
      * @param user the current user
      * @param runCommand the command line that was used
@@ -70,7 +70,10 @@ final class DataDirectoryOwnership {
                 : message;
     }
 
-    /** The JDK reports a denied permission in two forms, and libraries wrap both. */
+    /**
+     * Returns the file to which access was denied, or null if the failure has another cause. The JDK reports this as an
+     * {@link AccessDeniedException} or a {@link FileNotFoundException}, and libraries wrap both.
+     */
     private static @Nullable String deniedFile(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof AccessDeniedException denied) {

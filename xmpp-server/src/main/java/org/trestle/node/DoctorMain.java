@@ -43,7 +43,7 @@ public final class DoctorMain {
 
     public static void main(String[] args) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
-            root.setLevel(Level.OFF); // the first line of output must be the cause
+            root.setLevel(Level.OFF); // Logging is off, so that the output begins with the diagnosis.
         }
         System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
     }

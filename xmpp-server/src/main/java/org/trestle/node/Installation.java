@@ -37,7 +37,7 @@ record Installation(@Nullable String home, Map<String, String> environment, long
         return PACKAGE_HOME.equals(home);
     }
 
-    /** Returns whether this is the project's container image, which sets the variable. */
+    /** Returns whether this process runs in the project's container image, which sets {@code TRESTLE_CONTAINER}. */
     boolean isContainer() {
         return environment.containsKey("TRESTLE_CONTAINER");
     }

@@ -98,7 +98,7 @@ final class NodeAdministration {
         WebService.Parts webParts = webParts();
         WebService web = new WebService(webParts);
         monitoring.reachability.observe(web.server());
-        // These serve the commands of the other capabilities, so they start last.
+        // The following capabilities give remote access to the commands of those above, so they start last.
         capabilities.add(new WebCapability(web));
         capabilities.add(services.edges.tunnels(options, services, webParts));
         capabilities.add(new SharedPortService(new SharedPortService.Dependencies(

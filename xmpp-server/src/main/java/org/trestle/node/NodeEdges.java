@@ -148,7 +148,10 @@ final class NodeEdges {
                 .orElse(DEFAULT_HTTPS_PORT);
     }
 
-    /** Returns the origin of the join page for outside guests, or else {@code inside}. A host name is preferred to an address. */
+    /**
+     * Returns the origin of the join page that the edges publish, or {@code inside} if there is no edge or no published
+     * name. A host name is preferred to an address.
+     */
     @Nullable
     String joinOrigin(@Nullable String inside) {
         return store.published().stream()

@@ -59,7 +59,8 @@ final class NodeReachability {
                                 Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
                         .distinct()
                         .toList(),
-                // A node may be unable to reach the public side of an edge, which has its own checks of its names.
+                // The names that the edges publish are excluded. A node may be unable to reach the public side of an
+                // edge, and the edge diagnostics check those names separately.
                 () -> JoinNameCheck.namesOf(guests.get().url()).stream()
                         .filter(name -> !edges.joinNames().contains(name))
                         .toList(),
@@ -77,7 +78,12 @@ final class NodeReachability {
                 new PublishedNameChecks(parts, services.resolver, threads));
     }
 
-    /** @param offered the TURN servers that outside clients get, which issue each edge's own credentials */
+    /**
+     * Describes the edges as targets for the outside probe.
+     *
+     * @param offered the TURN servers that are offered to outside clients, and the source of the credentials for each
+     *     edge
+     */
     private record Edges(NodeEdges edges, ExternalServices offered) implements EdgeTargets {
         @Override
         public boolean exist() {

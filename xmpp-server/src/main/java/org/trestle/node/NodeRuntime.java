@@ -32,7 +32,10 @@ import org.trestle.turn.net.TurnTls;
  * The runtime that all other parts of a node depend on: the data directory, the event loops and the cluster membership.
  */
 final class NodeRuntime {
-    /** This is long enough for an overloaded host, where exiting and restarting would only add load. */
+    /**
+     * The timeout for starting or stopping the cluster module. It is long enough for an overloaded host, where exiting
+     * and restarting would only add load.
+     */
     private static final Duration CLUSTER_TIMEOUT = Duration.ofMinutes(5);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);

@@ -85,8 +85,9 @@ public final class AcmeNames {
     }
 
     /**
-     * Returns whether an order should try to keep a name of the current certificate although it is not wanted. Jicofo
-     * may be verifying an internal domain of Jitsi Meet, and a call bridge the host name of a node.
+     * Returns whether an order should try to keep a name of the current certificate that {@link #wanted} does not list.
+     * Programs may still check the certificate for it: Jicofo for an internal domain of Jitsi Meet, and a call bridge
+     * for the host name of a node.
      */
     boolean isRetained(String name) {
         return config.names().isEmpty()

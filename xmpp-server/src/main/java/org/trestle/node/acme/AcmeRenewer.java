@@ -252,15 +252,17 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             }
             boolean abandoned = now.isAfter(before.next().plus(AcmeOrder.ORDER_TIMEOUT)) && now.isAfter(before.until());
             if (!before.problem().isEmpty() && (before.by().equals(self) || abandoned)) {
-                // The failed order has become unnecessary, for example because its domain was removed. Other nodes
-                // wait, because the ordering node may have newer options or renewal information.
+                // The failed order has become unnecessary, for example because its domain was removed. The node that
+                // placed it clears it at once. Other nodes do so only once it is abandoned, because the ordering node
+                // may have newer options or renewal information.
                 Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
             }
             return;
         }
         String fingerprint = plan.fingerprint(parts.config().directory().toString());
-        // The backoff does not apply if the failed order had a different plan. This node skips it only once per plan,
-        // because nodes may have different plans.
+        // The backoff does not apply if the failed order had a different plan. This node skips the backoff only once
+        // for each of its plans, because nodes with different plans would otherwise take turns ordering without a
+        // pause.
         boolean newPlan = !fingerprint.equals(before.plan()) && !fingerprint.equals(lastAttempted);
         if (trigger == Trigger.TIMER && !newPlan && now.isBefore(before.next())) {
             return;
@@ -352,7 +354,10 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         }
     }
 
-    /** Returns the CA's error if the last order failed, and whether this node's options are outdated. Thread-safe. */
+    /**
+     * Returns a problem if the last order failed, and another if a node with different ACME options has obtained the
+     * certificate. Thread-safe.
+     */
     public List<CertificateProblem> concerns() {
         List<CertificateProblem> concerns = new ArrayList<>();
         OrderStatus last = parts.rows().progress();

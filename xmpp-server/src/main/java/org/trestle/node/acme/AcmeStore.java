@@ -228,7 +228,10 @@ public final class AcmeStore {
         return row == null ? null : FORMAT.read(row.value(), in -> new Account(in.readUTF(), in.readUTF(), key(in)));
     }
 
-    /** Replaces the account. A certificate without an origin gets one, because {@link #issued} derives it from the account. */
+    /**
+     * Replaces the account. If the stored certificate has no {@link Origin}, {@link #issued} derives one from the
+     * current account, so the same change stores that origin before the account is lost.
+     */
     CompletionStage<Tables.Outcome> account(Account account, Instant now) throws PkiException {
         Change.Builder change = Change.of().put(TABLE, ACCOUNT, FORMAT.write(out -> {
             out.writeUTF(account.directory());

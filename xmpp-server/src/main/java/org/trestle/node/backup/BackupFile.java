@@ -55,8 +55,8 @@ final class BackupFile {
     }
 
     /**
-     * Locates the file before the passphrase is requested. The extension is optional, as in the older product's
-     * console.
+     * Returns the name of the existing file, which is {@code name} with or without {@link #EXTENSION} appended. It runs
+     * before the passphrase is requested. The extension is optional, as in the legacy console.
      */
     private static String locate(Terminal terminal, String name) throws ConsoleException, IOException {
         try {

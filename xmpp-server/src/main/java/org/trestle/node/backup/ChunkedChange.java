@@ -40,8 +40,10 @@ final class ChunkedChange {
     }
 
     /**
-     * @param atomic whether the change must be atomic; a cluster without clients can commit each chunk separately, so
-     *     the whole change is never in memory
+     * Creates an empty change.
+     *
+     * @param atomic whether the change must be atomic. If it need not be, as in a cluster without clients, each chunk
+     *     is committed separately, so the whole change is never in memory.
      */
     ChunkedChange(Tables tables, boolean atomic, Precondition ready) {
         this.tables = tables;

@@ -73,8 +73,8 @@ final class NodeFilesRestorer {
     }
 
     /**
-     * Restores the certificate. One that came from the configuration is restored only if the current configuration
-     * names none.
+     * Restores the XMPP certificate. A certificate that the former member's configuration file named is restored only
+     * if this node's configuration names none.
      */
     private void certificate(Map<String, byte[]> files, boolean sameAddress)
             throws ConsoleException, IOException, PkiException {
@@ -89,7 +89,8 @@ final class NodeFilesRestorer {
                 }
                 return;
             }
-            // Install the self-signed certificate, or this node would replace it because it names another host.
+            // The former member's self-signed certificate is restored as an installed certificate. As this node's own
+            // self-signed certificate it would be regenerated, because it names another host.
             found = found == null ? install(files, Source.XMPP_SELF_SIGNED) : found;
         }
         if (found != null) {

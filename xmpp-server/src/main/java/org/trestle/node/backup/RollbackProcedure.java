@@ -22,7 +22,10 @@ import org.trestle.node.shell.NewFile;
 
 /** Rolls a running cluster back to a backup. The membership and the connections are preserved. Its methods block. */
 final class RollbackProcedure {
-    /** The maximum number of passes. Concurrent changes that follow the last pass are kept. */
+    /**
+     * The maximum number of times that the tables are compared with the backup and corrected. Changes that other
+     * writers make after the last pass are kept.
+     */
     private static final int MAX_PASSES = 3;
 
     private static final DateTimeFormatter TIME =

@@ -205,7 +205,8 @@ public final class ClusterCommands implements Capability {
     private InviteResult invite(Request request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
-        // The role is checked too, because a joining node does not know yet that it is clustered.
+        // A standalone node first creates a cluster. The role is checked to exclude a joining node, which does not
+        // report itself as clustered yet either.
         if (!status.clustered() && status.role() == NodeRole.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }

@@ -172,7 +172,10 @@ final class HoconFile {
         }
     }
 
-    /** Checks every text, and returns the value with file origins, against which relative paths are resolved. */
+    /**
+     * Applies {@link #checkText} to every string in the value, and returns a copy in which each element has its file as
+     * its origin. Relative paths are resolved against that file.
+     */
     private ConfigValue checked(String name, ConfigValue value) throws ConfigurationException {
         ConfigOrigin origin = inFile(value.origin());
         if (value instanceof ConfigObject section) {

@@ -42,7 +42,10 @@ final class HoconSyntaxCheck {
     private int at;
     private int depth;
 
-    /** The first { whose } is indented less than its own line, and so probably belongs to an outer section; or -1. */
+    /**
+     * The position of the first opening brace whose closing brace is indented less than the opening line, or -1. Such a
+     * closing brace was probably meant for an outer section, so this is the likely place of a missing brace.
+     */
     private int misalignedBrace = -1;
 
     private HoconSyntaxCheck(String text) {
@@ -218,7 +221,10 @@ final class HoconSyntaxCheck {
                         + (peek() == '=' ? "; if these are two options, put each on its own line" : ""));
     }
 
-    /** Refuses an unquoted value that would be cut off or extended without notice. */
+    /**
+     * Rejects an unquoted value that HOCON would silently misread: one that a comment marker cuts off, or one that ends
+     * with a semicolon, which would become part of the value.
+     */
     private void checkUnquoted(int start) throws Mistake {
         String word = text.substring(start, at);
         int after = at + (peek() == '#' ? 1 : 2);

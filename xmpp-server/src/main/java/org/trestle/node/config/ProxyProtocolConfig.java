@@ -27,7 +27,12 @@ public record ProxyProtocolConfig(String option, List<IpNetwork> networks) {
         return rules(List.of(), List.of());
     }
 
-    /** Returns the rules for a port on which other options make further networks send a header, or allow them to. */
+    /**
+     * Returns the rules for a port on which additional networks send a PROXY protocol header.
+     *
+     * @param alsoRequired the networks that must send a header, in addition to {@link #networks}
+     * @param optional the networks that may send a header
+     */
     public ProxyProtocol rules(List<IpNetwork> alsoRequired, List<IpNetwork> optional) {
         return new ProxyProtocol(option, in(networks).or(in(alsoRequired)), in(optional));
     }
