@@ -18,7 +18,7 @@ import org.trestle.turn.journal.TerminalEscaper;
 
 /** Parses a command line, runs the command, and prints its result. */
 public final class CommandDispatcher implements Console {
-    /** In help, a longer usage does not push the summaries of the other commands to the right. */
+    /** The maximum width of the usage column in help. A longer usage is ignored when the summaries are aligned. */
     private static final int MAX_USAGE_COLUMNS = 81;
 
     private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);

@@ -121,8 +121,8 @@ public final class CommandMatcher {
     }
 
     /**
-     * Returns the commands that match if the user omitted their first word. This happens with "doctor", which stands
-     * alone in a shell.
+     * Returns the first two words of each command whose second word is {@code word}. Users omit the first word of "xmpp
+     * doctor", for example, because the command is "trestle doctor" in a shell.
      */
     private List<String> withFirstWordOmitted(String word) {
         return commands.stream()

@@ -10,11 +10,12 @@ import org.trestle.turn.journal.TerminalEscaper;
  * something works, and {@link #notVerified} records a check that reached no conclusion.
  *
  * @param layer the layer of the check; a problem in a lower layer explains problems in higher ones
- * @param functions the functions that the outcome applies to. A problem without functions is a warning: everything still
- *     works.
+ * @param functions the functions that the outcome applies to. A problem without functions is a warning: everything
+ *     still works.
  * @param description the description, with evidence
  * @param remedy the remedy for a problem, or the way to obtain missing evidence; often a command to run
- * @param mayStop the functions that are attributed to this problem if their credentials are being refused
+ * @param mayStop the functions that this problem can break. If another finding reports that one of them fails because
+ *     credentials are refused, this problem is reported as the cause.
  */
 public record Finding(
         CheckOutcome outcome,

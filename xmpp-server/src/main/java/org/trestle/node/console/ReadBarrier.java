@@ -40,7 +40,7 @@ public final class ReadBarrier {
                 .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
                 .sorted()
                 .toList();
-        int others = status.peers().size() / 2; // Together with this node, these nodes form a majority.
+        int others = status.peers().size() / 2; // This node and the most recently heard peers form a majority, so the oldest of those contacts gives the age.
         return others == 0 || lastContacts.size() < others
                 ? ""
                 : ", from " + DurationText.format(lastContacts.get(others - 1)) + " ago";

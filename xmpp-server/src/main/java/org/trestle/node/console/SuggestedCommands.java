@@ -16,7 +16,10 @@ final class SuggestedCommands {
     /** The command families that only the program {@code trestle} runs. */
     private static final List<String> WITHOUT_PROGRAM = List.of("node", "edge", "space", "call", "bridge");
 
-    /** Matches a command of one word. The verb after it distinguishes it from a word that the user typed. */
+    /**
+     * Matches a quoted one-word command that is followed by "shows", "lists" or "reports". Requiring the verb excludes
+     * quoted words that only repeat the user's input.
+     */
     private static final Pattern SINGLE_WORD = Pattern.compile("(?<=\")(?!xmpp)[a-z]+(?=\" (shows|lists|reports))");
 
     private final CommandMatcher words;
@@ -28,8 +31,8 @@ final class SuggestedCommands {
     /**
      * Prefixes suggested commands with {@code trestle} where necessary.
      *
-     * @param program the program that the user ran; if it is neither {@code trestle} nor {@code xmpp}, all programs are
-     *     installed
+     * @param program the program that the user ran. A name other than {@code trestle} or {@code xmpp} shows that this
+     *     installation has the separate programs, such as {@code turn}, whose commands need no prefix.
      */
     String forShell(String text, String program) {
         boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");

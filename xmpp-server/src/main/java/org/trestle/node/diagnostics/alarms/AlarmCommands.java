@@ -33,7 +33,10 @@ public final class AlarmCommands implements Capability {
     private static final Fields<List<ReportedAlarm>> ALARMS =
             Fields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
 
-    /** For this node, the doctor's own checks report these conditions and also determine their impact. */
+    /**
+     * The alarm types that are not converted to findings when this node raises them, because the doctor's own checks
+     * report the same conditions and also determine their impact.
+     */
     private static final Set<String> COVERED_BY_DOCTOR = Set.of(
             Alarm.SPACES_UNAVAILABLE,
             Alarm.CERTIFICATE_REFUSED,

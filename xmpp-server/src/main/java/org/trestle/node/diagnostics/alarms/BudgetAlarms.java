@@ -14,8 +14,8 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * Raises an alarm for each {@link Budget} that is nearly full or has recently refused a consumer. Refusals count by
- * themselves because untrusted consumers are refused long before the budget is full.
+ * Raises an alarm for each {@link Budget} that is nearly full or has recently refused a consumer. A refusal raises the
+ * alarm at any fill level, because a budget refuses untrusted consumers long before it is full.
  */
 public final class BudgetAlarms implements AlarmTracker.Source {
     private static final int ALARM_PERCENT = 80;

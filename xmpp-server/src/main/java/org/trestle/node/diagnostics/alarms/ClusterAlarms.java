@@ -12,7 +12,10 @@ import org.trestle.cluster.api.NodeRole;
 
 /** Raises alarms for unreachable members, duplicate members and the loss of quorum. */
 public final class ClusterAlarms implements AlarmTracker.Source {
-    /** A node that has been down for less time is probably restarting, and removing it would be a mistake. */
+    /**
+     * How long a member must be down before the remedy suggests removing it. A member that has been down for less time
+     * is probably restarting.
+     */
     private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
 
     private final Cluster cluster;

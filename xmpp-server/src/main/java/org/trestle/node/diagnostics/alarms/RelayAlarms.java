@@ -20,8 +20,8 @@ public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     /**
-     * These refusal causes indicate a misconfiguration. An attacker who guesses credentials knows no valid user or key,
-     * and is therefore refused with another cause.
+     * The refusal causes that indicate a misconfiguration. An attacker who guesses credentials knows no valid user or
+     * key, and is therefore refused with another cause.
      */
     private static final Set<RelayRefusal> MISCONFIGURATION_CAUSES = EnumSet.of(
             RelayRefusal.WRONG_PASSWORD,

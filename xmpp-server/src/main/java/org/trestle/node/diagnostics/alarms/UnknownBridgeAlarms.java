@@ -31,7 +31,10 @@ final class UnknownBridgeAlarms {
 
     private static final int MAX_ALARMS = 5;
 
-    /** The refusal count of each component before its current series of attempts. */
+    /**
+     * For each component, the number of refusals that preceded its current series of attempts. They are subtracted from
+     * its total, so that old refusals do not raise an alarm.
+     */
     private final Map<String, Long> before = new ConcurrentHashMap<>();
 
     static boolean isUnknownBridge(RefusalSummary<LoginRefusalCause> line) {

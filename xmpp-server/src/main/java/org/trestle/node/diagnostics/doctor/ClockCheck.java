@@ -23,8 +23,8 @@ public final class ClockCheck {
     private static final Duration MAX_OFFSET = Duration.ofSeconds(5);
 
     /**
-     * A larger offset makes the credentials of a relay probe fail, since they are valid for only one minute longer than
-     * this.
+     * The clock offset from which a wrong clock is considered a possible cause of media failures. The credentials of a
+     * relay probe are valid for only one minute longer than this, so a larger offset makes the probe fail.
      */
     private static final Duration HARMFUL_OFFSET = Duration.ofMinutes(4);
 

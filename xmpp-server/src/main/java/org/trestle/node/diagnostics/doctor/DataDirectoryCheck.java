@@ -33,7 +33,7 @@ public final class DataDirectoryCheck {
     }
 
     /**
-     * Returns the owner of the directory if the current user may not read it although its permissions are correct, and
+     * Returns the name of the directory's owner if the owner can access the directory but the current user cannot, and
      * null otherwise.
      */
     public static @Nullable String hiddenBy(Path data) throws IOException {

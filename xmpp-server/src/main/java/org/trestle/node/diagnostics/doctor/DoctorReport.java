@@ -74,7 +74,10 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
                 .toList();
     }
 
-    /** Call bridges are optional, but every server has users and media, so silence about them is not a success. */
+    /**
+     * Returns a "not verified" finding for logins and for media if no check covers them. Every server needs both, so a
+     * lack of evidence must not count as success. Call bridges are optional and get no such finding.
+     */
     private static Stream<Finding> uncovered(List<Finding> checks) {
         return Stream.of(ServerFunction.LOGINS, ServerFunction.MEDIA)
                 .filter(function ->
@@ -86,7 +89,12 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
                         "make a call from outside the firewall"));
     }
 
-    /** Promotes a finding that may explain refused credentials to a cause of that outage. */
+    /**
+     * Turns a finding into an outage of those functions in its {@link Finding#mayStop} that are failing. Any other
+     * finding is returned unchanged.
+     *
+     * @param refused the functions that fail because credentials are refused
+     */
     private static Finding explaining(Finding finding, Set<ServerFunction> refused) {
         Set<ServerFunction> explained =
                 finding.mayStop().stream().filter(refused::contains).collect(Collectors.toSet());
@@ -95,7 +103,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
                 : new Finding(finding.layer(), explained, finding.description(), finding.remedy());
     }
 
-    /** A warning is a verified observation that breaks nothing, so it does not prevent success. */
+    /** Returns the overall outcome. Warnings do not prevent success, because they break no function. */
     private CheckOutcome outcome() {
         if (checks.stream().anyMatch(check -> !check.stops().isEmpty())) {
             return CheckOutcome.FAILED;
@@ -133,7 +141,10 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
                 .toList();
     }
 
-    /** Returns the check that the first line reports: the root cause, or else the first missing evidence. */
+    /**
+     * Returns the check that the first line of the report shows: the root cause, or else the first check that is not
+     * verified.
+     */
     private Optional<Finding> leading() {
         return checks.stream()
                 .filter(check -> check.outcome() != CheckOutcome.VERIFIED)

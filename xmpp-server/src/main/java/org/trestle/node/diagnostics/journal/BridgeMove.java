@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call bridge's active connection moved to another node, or was lost.
+ * Records that a call bridge's active connection moved to another node, or was lost.
  *
- * @param change the log indexes of its connections before and after, which are the same on all nodes
+ * @param change identifies the move on all nodes; it consists of the log indexes of the old and the new connection
  * @param to the new node, or null if no connection was left
  * @param away how long the call bridge had no connection
  */

@@ -89,8 +89,8 @@ public final class Journal implements AutoCloseable {
 
     void begin() {
         subscriptions.add(cluster.onServing(now -> {
-            // A node that joins a cluster adopts that cluster's journal. A node that leaves or is left alone keeps its
-            // own.
+            // A node that has joined a cluster discards its journal and adopts that of the cluster. A node that has
+            // left its cluster, or is its last member, keeps its journal.
             if (now && !store.knows(cluster.self()) && cluster.status().peers().size() > 1) {
                 store.clear();
             }

@@ -63,15 +63,16 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     public void nodeUp(NodeId node, String name, long epoch) {
         EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            own = run; // The node starts serving once it has applied this log entry; earlier entries are only being
-            // replayed.
+            own = run; // This node is not serving yet when it applies the start of its own epoch, so serving(true) records the entry later.
         }
         if (begun && cluster.serving()) {
             journal.accept(run);
         }
     }
 
-    /** Starts recording. The notifications up to now described the initial state. */
+    /**
+     * Starts recording. Listener calls before this one only describe the initial state, and are not recorded as events.
+     */
     void begin() {
         begun = true;
     }

@@ -25,14 +25,14 @@ record TermEntry(
     static final String KIND = "term";
 
     /**
-     * A node that observed the election later than this was partitioned or paused, so the gap that it reports is only
-     * its own outage.
+     * A node that observed an election more than this long after another node was partitioned or paused. The time
+     * without a leader that it reports then measures only its own outage.
      */
     private static final Duration LATE_OBSERVATION = Duration.ofSeconds(1);
 
     @Override
     public String key() {
-        return KIND + " " + term + " " + leader; // A node that starts a new cluster counts terms from one again.
+        return KIND + " " + term + " " + leader; // The key includes the leader, because term numbers restart at one when a node starts a new cluster.
     }
 
     @Override
@@ -52,8 +52,9 @@ record TermEntry(
     }
 
     /**
-     * Returns whether {@code other} has the more accurate gap. Among prompt observers the longest gap wins, because the
-     * leader that stepped down observed the gap from its first moment.
+     * Returns whether {@code other} has the more accurate {@link #gap}. If the observations are more than
+     * {@link #LATE_OBSERVATION} apart, the earlier one is preferred. Otherwise the longer gap is preferred, because the
+     * leader that stepped down measured it from its very beginning.
      */
     private boolean better(TermEntry other) {
         if (gap == null || other.gap == null) {

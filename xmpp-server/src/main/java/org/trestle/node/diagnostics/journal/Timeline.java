@@ -142,8 +142,10 @@ final class Timeline {
     }
 
     /**
-     * Returns the leader's epoch that ended together with its term. {@code any} is true if no node observed when the
-     * term ended.
+     * Returns the epoch of the term's leader that ended together with the term, or null if there is none.
+     *
+     * @param any whether to accept an epoch that ended at any time between the start of the term and {@code end}; true
+     *     if no node observed when the term ended
      */
     private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
         EpochEntry last = null;

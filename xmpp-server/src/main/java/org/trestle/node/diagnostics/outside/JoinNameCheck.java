@@ -23,7 +23,10 @@ import org.trestle.turn.journal.TerminalEscaper;
  * @param timeout the timeout for each step of a connection
  */
 public record JoinNameCheck(Set<String> identities, CertificateTrust trust, Duration timeout) {
-    /** Below the join page's API, so that every proxy that forwards the join page forwards this path too. */
+    /**
+     * The path at which a node returns its identity. It is part of the join page's API, so that every proxy that
+     * forwards the join page forwards this path too.
+     */
     public static final String IDENTITY_PATH = "/api/join/identity";
 
     private static final int HTTPS_PORT = 443;

@@ -180,7 +180,8 @@ public final class OutsideProbe {
             if (!hasRoute(address)) {
                 return List.of(noRoute(Subject.JOIN_NAME, address, JoinNameCheck.port(joinName)));
             }
-            // This machine is where guests are, so a name that does not answer here has failed.
+            // The probe runs outside the firewall, as guests do, so an address that does not answer is a failure and
+            // not merely unverified.
             return check.at(joinName, address).stream()
                     .map(each -> each.subject() == Subject.JOIN_NAME && each.outcome() == CheckOutcome.NOT_VERIFIED
                             ? OutsideCheck.failed(

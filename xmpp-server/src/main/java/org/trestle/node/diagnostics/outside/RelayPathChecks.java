@@ -11,7 +11,10 @@ import org.trestle.turn.probe.ProbeTarget;
 import org.trestle.turn.probe.RelayProbeResult;
 import org.trestle.turn.probe.RelayReachabilityProbe;
 
-/** Tests the path from this machine to a relay, and words the results for the probe and for the browser's check. */
+/**
+ * Tests the path from this machine to a relay, and builds the result messages for both the outside probe and the
+ * browser's relay check.
+ */
 public final class RelayPathChecks {
     /** Twenty random ports reveal a range that is open only in part, and stay well below the quota of one user. */
     private static final int SAMPLED_PORTS = 20;
@@ -47,7 +50,10 @@ public final class RelayPathChecks {
                 "run \"turn public-ip <address>\" on that node, with the address that the NAT maps to it");
     }
 
-    /** Returns the result for a sample of the relay ports that a browser tested, which cannot tell the direction. */
+    /**
+     * Returns the result for a sample of the relay ports that a browser tested. A browser tests only round trips, so
+     * the result cannot say which direction is blocked.
+     */
     public static OutsideCheck roundTrips(String host, String range, int sampled, List<Integer> blocked) {
         return blocked.isEmpty()
                 ? range(host, range, sampled, List.of(), List.of())

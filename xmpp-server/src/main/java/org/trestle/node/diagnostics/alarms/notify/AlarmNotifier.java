@@ -153,8 +153,8 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     /**
-     * Reports the loss and recovery of quorum. No other node can report this, and this node's other alarms are only
-     * consequences of it.
+     * Reports the loss and recovery of quorum. No other node can report them on this node's behalf. This node's other
+     * alarms during that time are only consequences of the lost quorum.
      */
     private void reportQuorum(List<ActiveAlarm> active) {
         for (ActiveAlarm each : active) {

@@ -76,7 +76,7 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
         connection.setInstanceFollowRedirects(false);
         connection.setRequestMethod("POST");
         connection.setDoOutput(true);
-        connection.setFixedLengthStreamingMode(body.length); // This also prevents an automatic second POST.
+        connection.setFixedLengthStreamingMode(body.length); // Streaming mode also keeps the JDK from repeating the POST automatically.
         connection.setRequestProperty("Content-Type", "application/json");
         connection.setRequestProperty("Accept", "*/*");
         String credentials = url.credentials();
