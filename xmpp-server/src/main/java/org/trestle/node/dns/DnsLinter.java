@@ -35,10 +35,13 @@ final class DnsLinter {
     private Set<InetSocketAddress> dead = Set.of();
     private final List<Finding> found = new ArrayList<>();
 
-    /** The findings that are listed last: unanswered queries, and records that would delay a future change. */
+    /**
+     * The findings that are listed last: unanswered queries, and records whose long TTL would delay a future DNS
+     * change.
+     */
     private final List<Finding> later = new ArrayList<>();
 
-    /** The faulty hosts in the records of the current service, and all hosts that have already been reported. */
+    /** The faulty target hosts in the SRV records of the service that is being checked. */
     private final Set<Name> faultyHosts = new HashSet<>();
 
     private final Set<Name> reported = new HashSet<>();
@@ -105,8 +108,9 @@ final class DnsLinter {
     }
 
     /**
-     * Reports nodes that no record points to, because clients cannot fail over to them. A faulty host explains one
-     * missing node and has already been reported.
+     * Reports nodes that no record points to, because clients cannot fail over to them. Each faulty target host
+     * probably stands for one such node and has already been reported, so this reports only if more nodes are missing
+     * than hosts are faulty.
      */
     private void unlistedNodes(SrvService wanted, Collection<SRVRecord> records) {
         Set<InetAddress> named = new HashSet<>();
@@ -325,8 +329,8 @@ final class DnsLinter {
     }
 
     /**
-     * Reports a faulty host. Several services name the same host, so it is reported only once unless it breaks another
-     * function.
+     * Reports a faulty target host. Several services name the same host, so a warning is reported only the first time.
+     * An outage, for which {@code stops} is not empty, is always reported.
      */
     private void host(Name target, Set<ServerFunction> stops, String describe, String remedy) {
         faultyHosts.add(target);

@@ -56,8 +56,8 @@ record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTarg
     }
 
     /**
-     * Returns the public names of the nodes with their ports. The client of a load balancer keeps the port that it used
-     * there, which the PROXY header reports.
+     * Returns the public names of the nodes with their ports. A peer that came through a load balancer is redirected to
+     * the same port that it used on the load balancer, as reported by the PROXY header.
      */
     private List<String> publicAddresses(ConnectionPeer peer, ToIntFunction<Target> port) {
         boolean balanced =

@@ -95,7 +95,10 @@ public final class EdgeStore {
         return commit(Change.of().put(EDGES, edge.name(), edge.encode()));
     }
 
-    /** The change is conditional, so that it cannot restore an edge that is being removed. */
+    /**
+     * Sets whether an edge is draining. The write is conditional on the row's version, so that it cannot recreate an
+     * edge that is removed concurrently.
+     */
     public CompletionStage<Void> drain(String name, boolean draining) {
         Row row = tables.get(EDGES, name);
         return row == null

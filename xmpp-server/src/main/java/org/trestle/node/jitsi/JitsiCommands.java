@@ -145,8 +145,8 @@ public final class JitsiCommands implements Capability {
             DomainCommands.checkNotCallBridgeAddress(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
-        // Repeating the command without the option must not open the main domain to anonymous users, because the focus
-        // trusts every user of that domain.
+        // Once passwords are required, repeating the command without --passwords keeps that setting. The main domain
+        // must not be opened to anonymous users by accident, because Jicofo trusts every user of that domain.
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(setup.guests()));
         List<String> logins = new ArrayList<>(List.of(domain, setup.serviceAccountDomain()));
         if (passwords) {

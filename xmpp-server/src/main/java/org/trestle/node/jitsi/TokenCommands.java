@@ -112,8 +112,8 @@ final class TokenCommands {
     }
 
     /**
-     * Encodes the keys for storage. Nodes of earlier releases would refuse every token if the stored key were anything
-     * but one RSA key in PEM.
+     * Encodes the keys for storage. While any node runs an earlier release, it fails unless they are a single RSA key
+     * in PEM format, because such a node would refuse every token.
      */
     private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
         String encoded = keys.encode();

@@ -34,7 +34,8 @@ public final class PortProbe {
     private static final String SUBJECT = "probe.doors";
 
     /**
-     * Marks the shared port in place of a purpose. Nodes of a version that does not probe this port ignore its rows.
+     * The value of {@link NodePort#purpose} for the shared port. Nodes of a version that does not probe this port
+     * ignore rows with this value.
      */
     private static final String SHARED = "shared";
 
@@ -123,7 +124,10 @@ public final class PortProbe {
                         .collect(Collectors.toCollection(LinkedHashSet::new)));
     }
 
-    /** Behind NAT, other nodes may reach a node only at its cluster address. */
+    /**
+     * Returns the addresses of a member's client host and cluster host. Both are tried because, behind NAT, other nodes
+     * may reach it only at its cluster address.
+     */
     private Set<InetAddress> addresses(Peer peer) {
         return Stream.of(peer.client().host(), peer.cluster().host())
                 .distinct()
@@ -182,8 +186,8 @@ public final class PortProbe {
     }
 
     /**
-     * Reports an outage only if the queried node itself is unreachable, because clients and call bridges fail over to
-     * other nodes.
+     * Builds the finding for unreachable ports. It is an outage only if the node that runs the diagnosis is among the
+     * unreachable ones. Otherwise it is a warning, because clients and call bridges fail over to other nodes.
      *
      * @param shared the nodes whose shared port serves this purpose and is reachable
      */

@@ -35,7 +35,8 @@ final class BrowserReportParser {
             String host = known.relay().host();
             for (Matcher listener : listeners) {
                 boolean answered = listener.group(4).equals("answered");
-                // A browser cannot tell a closed TLS port from a certificate that it rejects.
+                // A TLS port that did not answer is omitted, because a browser cannot distinguish a closed port from a
+                // rejected certificate.
                 if (listener.group(1).equals(host)
                         && (answered || !listener.group(2).equals("tls"))) {
                     checks.add(RelayPathChecks.listener(

@@ -31,7 +31,10 @@ public final class EvidenceRoute implements JsonRoute {
         this.administrators = administrators;
     }
 
-    /** Returns the route that identifies this node. Unlike this route, it belongs to the join page. */
+    /**
+     * Returns the route that serves this node's identity. That route belongs to the join page, whereas the routes for
+     * reports do not.
+     */
     public HttpRoute identityRoute() {
         return new IdentityRoute(EvidenceStore.identity(store.parts().cluster().self()));
     }

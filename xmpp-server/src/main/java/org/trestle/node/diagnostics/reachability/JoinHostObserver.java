@@ -47,7 +47,11 @@ public final class JoinHostObserver {
         }
     }
 
-    /** A browser may use any name of the node itself, but a proxy must pass on a join name if there is one. */
+    /**
+     * Returns whether the host is a valid name of this node for the request. A direct request may use an IP address or
+     * any name in the node's certificate. A proxied request may use a name in the certificate only if the join page has
+     * no published name.
+     */
     private boolean isOwnName(String host, boolean isProxied) {
         if (isProxied && !parts.joinNames().get().isEmpty()) {
             return false;

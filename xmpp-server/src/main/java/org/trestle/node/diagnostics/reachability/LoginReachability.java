@@ -67,7 +67,10 @@ final class LoginReachability {
         return found;
     }
 
-    /** One certificate is served on many ports, so only the first port of each kind of problem is described. */
+    /**
+     * Returns one finding for each distinct certificate result. One certificate is served on many ports, so each
+     * finding describes the first port and counts the others.
+     */
     private static List<Finding> certificates(List<ReportedChecks.Reported> checks) {
         Map<String, List<ReportedChecks.Reported>> byProblem = new LinkedHashMap<>();
         checks.forEach(each -> byProblem

@@ -68,7 +68,10 @@ final class MediaReachability {
         return media.found;
     }
 
-    /** Returns what the reports say about the relays of edges. Their traffic is judged by the edges' own checks. */
+    /**
+     * Returns the findings of the probe and browser reports about the edges' relays, whose addresses are {@code hosts}.
+     * The traffic that those relays have seen is evaluated by the edge diagnostics.
+     */
     static List<Finding> ofEdges(List<NodeEvidence> nodes, Set<String> hosts) {
         List<Finding> found = new ArrayList<>();
         for (Subject subject : List.of(Subject.TURN_UDP, Subject.RELAY_RANGE, Subject.TURN_TCP)) {
@@ -89,7 +92,10 @@ final class MediaReachability {
         return found;
     }
 
-    /** A private address is correct for a site without outside users, so it fails only if such users exist. */
+    /**
+     * Adds the finding for relays that advertise a private address. Such an address is correct for a site without
+     * outside users, so it counts as a failure only if there is evidence of such users.
+     */
     private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays) {
         String description = hidden.stream()
                 .map(known -> known.name() + " (" + known.relay().host() + ")")
@@ -151,7 +157,9 @@ final class MediaReachability {
         if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
             boolean hasNewerTraffic =
                     traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
-            // A stateful firewall passes replies at a relay port that is closed to everything else.
+            // Traffic that is newer than a failed check normally supersedes it. For the relay range the failure remains
+            // as a warning, because a stateful firewall passes replies even at a port that is closed to all other
+            // packets.
             if (!hasNewerTraffic || subject == Subject.RELAY_RANGE) {
                 found.add(failure(tested, owners, hasNewerTraffic ? Set.of() : functions));
                 if (!hasNewerTraffic) {
@@ -174,7 +182,11 @@ final class MediaReachability {
         return tested != null || traffic != null;
     }
 
-    /** Traffic to an earlier public address proves nothing. A relay advertises one address for each IP version. */
+    /**
+     * Returns whether traffic that arrived while the relay advertised {@code then} still counts now that it advertises
+     * {@code now}. Traffic to an earlier public address proves nothing. An address of the other IP version counts,
+     * because a relay advertises one address for each version.
+     */
     private static boolean isCurrentAddress(String then, String now) {
         return then.equals(now) || then.contains(":") != now.contains(":");
     }

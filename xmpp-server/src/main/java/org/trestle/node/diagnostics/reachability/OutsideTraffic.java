@@ -26,7 +26,10 @@ import org.trestle.xmpp.stream.LoginListener;
  * free of locks.
  */
 public final class OutsideTraffic implements RelayEventListener {
-    /** Requests from different addresses may replace each other, which only makes a diagnosis less specific. */
+    /**
+     * The size of the hash table of UDP requests that were challenged and have not led to an allocation. On a
+     * collision, the newer request replaces the older one, which only makes a diagnosis less specific.
+     */
     private static final int REQUEST_SLOTS = 64;
 
     private static final int MAX_HOST_LENGTH = 253;
@@ -94,7 +97,10 @@ public final class OutsideTraffic implements RelayEventListener {
         record(Sighting.Kind.JOIN_HOST, 0, client, host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH)));
     }
 
-    /** Forgets an unpublished host once the same sender has used a published one. */
+    /**
+     * Records that a client requested the join page under a published name. This clears the
+     * {@link Sighting.Kind#JOIN_HOST} entry if the same client caused it.
+     */
     void publishedHost(InetAddress client) {
         latest.computeIfPresent(
                 new Key(Sighting.Kind.JOIN_HOST, 0),

@@ -27,7 +27,10 @@ import org.trestle.node.shell.ConsoleException;
 
 /** Checks, from this node, the names at which guests open the join page and the certificate that they are shown. */
 public final class PublishedNameChecks implements Capability {
-    /** Three steps of a connection must fit into the doctor's timeout. */
+    /**
+     * The timeout for each of the three steps of a check: the TCP connection, the TLS handshake and the HTTP request.
+     * Together they must fit into the doctor's timeout.
+     */
     private static final Duration STEP_TIMEOUT = Duration.ofMillis(1200);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(4);

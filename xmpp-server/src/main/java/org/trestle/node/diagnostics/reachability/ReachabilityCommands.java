@@ -40,7 +40,10 @@ import org.trestle.xmpp.feature.ExternalServices;
 public final class ReachabilityCommands implements Capability {
     private static final int TOKEN_BYTES = 18;
 
-    /** A misconfigured proxy repeats its mistake with every request, so an old one has been corrected. */
+    /**
+     * How long a request with an unpublished Host header causes a warning. A misconfigured proxy sends that header with
+     * every request, so if none has arrived for this long, the proxy has been corrected.
+     */
     private static final Duration HOST_WARNING_LIFETIME = Duration.ofMinutes(10);
 
     private static final Fields<ProbeTicket> TICKET = Fields.<ProbeTicket>of()
@@ -187,8 +190,9 @@ public final class ReachabilityCommands implements Capability {
     }
 
     /**
-     * Returns the domains that need public records. The others may be internal ones, such as those of Jitsi Meet. Behind edges,
-     * even the primary domain may be internal, so only a domain that contains the published name counts.
+     * Returns the domain that needs public DNS records, which is normally the primary one. The other domains may be
+     * internal, such as those of Jitsi Meet. With edges, even the primary domain may be internal, so the result is the
+     * first domain that equals a published name or is a parent of one, and is empty if there is none.
      */
     private List<String> publicDomains(List<String> domains) {
         if (!dependencies.edges().exist()) {

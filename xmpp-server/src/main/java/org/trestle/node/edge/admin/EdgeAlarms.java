@@ -11,7 +11,7 @@ import org.trestle.node.edge.link.LinkState;
 
 /** Raises alarms for edges that this node cannot reach, and for edges that are draining. */
 public final class EdgeAlarms implements AlarmTracker.Source {
-    /** A restart of the edge takes less than this. */
+    /** How long a tunnel may be down before the alarm is raised. A restart of the edge takes less time. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
     private final String node;

@@ -129,7 +129,8 @@ public final class EdgeCommands {
         }
         String option = request.option(PUBLISH);
         String published = option == null ? null : publicName(option);
-        // Without a quorum, the edge would pin a key that cannot be stored.
+        // Confirm the quorum first. Otherwise enrollment could make the edge trust a key that the cluster then fails to
+        // store.
         Await.done(parts.cluster().tables().barrier(), Await.CHANGE_TIMEOUT);
         EdgeRecord edge = new EdgeRecord(
                 name, address, token.fingerprint(), TunnelIdentity.create("trestle-cluster", parts.random()), false);
@@ -200,7 +201,10 @@ public final class EdgeCommands {
         }
     }
 
-    /** The first control link uses up the token. */
+    /**
+     * Waits until this node's control link to the edge is up. The edge invalidates the enrollment token when the first
+     * control link is established.
+     */
     private void awaitTunnel(String name) throws ConsoleException {
         try {
             parts.control().awaitTunnel(name);

@@ -40,10 +40,16 @@ public final class EdgeDiagnostics implements AutoCloseable {
     static final String SET_PUBLIC_ADDRESS =
             "set trestle.edge.public-address on the edge to the address that the NAT maps to it, and restart the edge";
 
-    /** A misconfiguration repeats with every client, so an older event has been dealt with. */
+    /**
+     * The maximum age of an event that is reported. A misconfiguration causes a new event with every client, so if the
+     * latest event is older than this, its cause has been fixed.
+     */
     private static final Duration RECENT = Duration.ofMinutes(10);
 
-    /** This is below the doctor's own timeout, so that a slow probe does not hide the other findings. */
+    /**
+     * The timeout for collecting the findings. It is shorter than the doctor's own timeout, so that a slow probe does
+     * not hide the other findings.
+     */
     private static final Duration TIMEOUT = Duration.ofMillis(4300);
 
     private static final Duration DNS_TIMEOUT = Duration.ofMillis(1500);
@@ -146,7 +152,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
         try {
             return List.of(parts.resolver().addresses(name));
         } catch (UnknownHostException unknown) {
-            return List.of(); // The inside DNS need not know the outside names.
+            return List.of(); // This is not an error, because the internal DNS need not resolve the public names.
         }
     }
 

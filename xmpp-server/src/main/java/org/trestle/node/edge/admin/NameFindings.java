@@ -89,7 +89,10 @@ record NameFindings(
                 .findFirst();
     }
 
-    /** Scanners ask for arbitrary names, so a name that is unrelated to this installation ranks last. */
+    /**
+     * Returns the warning for an unpublished name that a client asked the edge for. Scanners ask for arbitrary names,
+     * so a name that is unrelated to this installation gets a layer that is listed later in the report.
+     */
     private Finding unpublished(EdgeOverview edge, Activity name) {
         boolean related = published.isEmpty()
                 || edgeAt(name.label()).isPresent()
@@ -111,8 +114,10 @@ record NameFindings(
     }
 
     /**
-     * Compares the edge's public address with DNS. Private answers prove nothing, because the inside DNS may differ from the outside
-     * one. A published name may also lead to a load balancer, so it counts only while no client has reached the relay.
+     * Returns a finding if DNS does not lead to the edge's public address. Private addresses in the answers are
+     * ignored, because the internal DNS may differ from the public one. The relay's name is always checked. The
+     * published names are checked only while no client has reached the relay, because they may correctly lead to a load
+     * balancer.
      */
     private Optional<Finding> publicAddress(EdgeOverview edge, EdgeProfile profile, EdgeReport report) {
         boolean reached = !report.relay().sightings().isEmpty();

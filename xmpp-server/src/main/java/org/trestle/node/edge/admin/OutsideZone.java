@@ -15,7 +15,8 @@ import org.trestle.node.edge.PublishedName;
 import org.trestle.node.edge.link.LinkState;
 
 /**
- * The DNS records that outside clients need, as lines of a zone file. {@code dns expected} lists those of the inside.
+ * The DNS records that outside clients need, as lines of a zone file. {@code dns expected} lists the records for the
+ * internal network.
  *
  * @param silent the edges whose addresses are unknown, because this node has not reached them since it started
  */

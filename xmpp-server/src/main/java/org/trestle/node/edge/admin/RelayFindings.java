@@ -133,8 +133,7 @@ final class RelayFindings {
                 .ifPresent(
                         refusals -> found.add(
                                 new Finding(
-                                        Layer.SERVICE, // A client is failing now, which outranks the standing
-                                        // warnings about certificates.
+                                        Layer.SERVICE, // This layer lists the finding before the permanent warnings about certificates, because a client is failing now.
                                         Set.of(),
                                         "the relay of " + name + " has refused credentials (error 401, "
                                                 + refusals.activity().label() + "), "

@@ -26,7 +26,10 @@ import org.trestle.node.edge.EdgeRecord;
 final class ControlConnection extends SimpleChannelInboundHandler<ControlMessage> {
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 
-    /** An edge that leaves more than this unread is disconnected. */
+    /**
+     * The maximum number of bytes that may wait to be written to the edge. An edge that reads too slowly to stay below
+     * it is disconnected.
+     */
     private static final int MAX_UNREAD_BYTES = 2 * ControlCodec.MAX_NODE_FRAME_BYTES;
 
     private final Consumer<ControlMessage> onMessage;

@@ -14,7 +14,10 @@ import org.trestle.node.edge.EdgeRecord;
 
 /** Dials and tracks the data connections to one edge. Thread-safe. */
 final class DataConnections {
-    /** A node has about 28,000 source ports for one destination. */
+    /**
+     * The maximum number of data connections to one edge. It stays below the roughly 28,000 source ports that a node
+     * has for one destination.
+     */
     static final int MAX_CLIENTS = 20_000;
 
     /** Limits how fast an edge can make this node open sockets. */

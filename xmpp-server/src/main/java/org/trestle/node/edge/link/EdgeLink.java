@@ -33,7 +33,10 @@ import org.trestle.turn.credentials.CredentialSnapshot;
 final class EdgeLink {
     private static final Logger log = LoggerFactory.getLogger(EdgeLink.class);
 
-    /** Time is counted in ticks, so that a pause of this node is not mistaken for silence of the edge. */
+    /**
+     * The minimum number of timer ticks in one timeout. The edge's silence is measured by counting ticks and not by the
+     * clock, so that a pause of this node is not mistaken for silence of the edge.
+     */
     private static final int TICKS_PER_TIMEOUT = 12;
 
     private static final Duration MAX_TICK = Duration.ofMillis(250);
@@ -58,7 +61,10 @@ final class EdgeLink {
     private boolean relaying;
     private boolean sentAccepting;
 
-    /** Only replies to heartbeats are processed, so an edge cannot cause frequent changes of the offered relays. */
+    /**
+     * The number of heartbeats that await a reply. Any further reply is ignored. Replies report the state of the edge's
+     * relay, so an edge could otherwise change the list of offered relays as often as it likes.
+     */
     private int unansweredHeartbeats;
 
     private long changedNanos = System.nanoTime();
@@ -77,7 +83,10 @@ final class EdgeLink {
      */
     record Dependencies(EdgeLinks.Parts parts, EventLoop loop, TunnelledClients clients, Runnable onChange) {}
 
-    /** The inputs of a policy, which are cheaper to compare than to derive. */
+    /**
+     * The values from which an {@link EdgePolicy} is derived. Comparing them detects a change more cheaply than
+     * deriving the policy again.
+     */
     private record PolicySource(
             Set<String> members, boolean draining, List<String> names, CredentialSnapshot credentials) {}
 
@@ -181,7 +190,10 @@ final class EdgeLink {
         synchronize();
     }
 
-    /** Sends the policy if it has changed, and a heartbeat if one is due. Only a node that serves clients has a current policy. */
+    /**
+     * Sends the policy if it has changed, and a heartbeat if one is due. The policy is sent only while this node
+     * accepts clients, because its replicated state may be out of date at other times.
+     */
     private void synchronize() {
         if (!welcomed) {
             return;
@@ -198,7 +210,7 @@ final class EdgeLink {
                     parts.credentials().get());
             boolean changed = !source.equals(sentPolicy);
             sentPolicy =
-                    source; // An equal snapshot also replaces the old one, so that the next comparison is by identity.
+                    source; // The new value is stored even if it is equal, so that the next comparison finds the same credential snapshot instance and is fast.
             if (changed) {
                 send(new ControlMessage.Configure(new EdgePolicy(
                         source.members(),

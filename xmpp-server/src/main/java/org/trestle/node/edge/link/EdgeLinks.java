@@ -71,7 +71,10 @@ public final class EdgeLinks implements AutoCloseable {
         refresh();
     }
 
-    /** Applies the current replicated state to the links at once. Without this call, a change of the TURN keys takes a moment. */
+    /**
+     * Applies the current replicated state to the links at once. Without this call, changed TURN keys reach an edge
+     * only at its link's next timer tick.
+     */
     public void refresh() {
         try {
             loop.execute(this::reconcile);
@@ -135,7 +138,9 @@ public final class EdgeLinks implements AutoCloseable {
         return CompletableFuture.runAsync(this::reconcile, loop);
     }
 
-    /** Completes when this node's link to an edge is up. Fails if that takes longer than an enrollment may. */
+    /**
+     * Completes when this node's link to an edge is up. Fails if that takes longer than {@link #ENROLLMENT_TIMEOUT}.
+     */
     public CompletionStage<Void> whenUp(String name) {
         CompletableFuture<Void> up = new CompletableFuture<>();
         Runnable check = () -> {

@@ -22,9 +22,9 @@ import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.xmpp.feature.ExternalServices;
 
 /**
- * Adds the edges' relays to the TURN servers that are offered. Inside clients and call bridges get each edge's inner address, first,
- * because an allocation there is their only path to outside clients. Outside clients get the public addresses, and never the
- * nodes' relays. Thread-safe.
+ * Adds the edges' relays to the TURN servers that are offered. For inside clients and call bridges, the inner address
+ * of each edge is listed first, because an allocation there is their only path to outside clients. Outside clients get
+ * the edges' public addresses, and never the nodes' relays. Thread-safe.
  */
 public final class EdgeAwareRelays implements ExternalServices {
     private final Parts parts;
@@ -104,7 +104,10 @@ public final class EdgeAwareRelays implements ExternalServices {
         return others().login(name);
     }
 
-    /** An edge that is not offered at the moment gets no credentials, because those of the nodes' relays must not reach it. */
+    /**
+     * Returns the credentials of {@code name} for each offered server. A server that is no longer offered gets none. It
+     * may be an edge, and the credentials for the nodes' relays must never be sent to an edge.
+     */
     @Override
     public Logins logins(String name) {
         Map<Service, EdgeRecord> edges = ofEdges();

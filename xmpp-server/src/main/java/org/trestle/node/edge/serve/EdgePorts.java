@@ -16,8 +16,8 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.edge.link.TunnelledClients;
 
 /**
- * Passes the connections that edges tunnel to XMPP, the public HTTP routes and ACME. No other service is listed here, so the
- * administration, the metrics and the component port cannot be reached through an edge.
+ * Passes each connection that an edge tunnels to this node to one of three services: XMPP, the public HTTP routes or
+ * ACME. The administration, the metrics and the component port therefore cannot be reached through an edge.
  */
 public final class EdgePorts implements TunnelledClients, AutoCloseable {
     private final Map<PublicPort, SharedPort> ports = new EnumMap<>(PublicPort.class);
