@@ -87,7 +87,7 @@ public final class DomainCertificateRenewer {
         try {
             present = unpack(identity, now);
         } catch (PkiException unusable) {
-            return null; // The component that presents the certificate reports this error.
+            return null; // The stored certificate is unusable. The code that loads it for TLS reports that error.
         }
         try {
             ServerIdentity fresh = CertificateSourceFiles.read(files).identity(now);

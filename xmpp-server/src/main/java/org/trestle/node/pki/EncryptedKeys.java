@@ -64,8 +64,9 @@ public final class EncryptedKeys {
     }
 
     /**
-     * Returns the name of the file for the decrypted content: the same name for a key, or the name with {@code ending}
-     * for either part of a PKCS #12 file. Returns null if nothing is encrypted.
+     * Returns the name of the file for the decrypted content, or null if nothing in the file is encrypted. An encrypted
+     * key keeps its file name. For a PKCS #12 file, the extension is replaced with {@code ending}, which is
+     * {@link #KEY} or {@link #CERTIFICATE}.
      */
     public static @Nullable String unlockedName(PkiFile file, String ending) throws PkiException {
         for (Object object : file.objects()) {

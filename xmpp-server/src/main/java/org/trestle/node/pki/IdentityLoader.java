@@ -87,8 +87,7 @@ public final class IdentityLoader {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            locked.key(); // This call throws if the key is encrypted; in that case the node's file of the same name
-            // was a different key.
+            locked.key(); // If the operator's key is encrypted, this call throws an error that says so. That error is the more useful one, because the node's file of the same name was then not a decrypted copy of this key.
             throw unusable;
         }
     }
@@ -100,7 +99,8 @@ public final class IdentityLoader {
     }
 
     /**
-     * Warns about names that the node's certificate lacks even though clients of the primary domain can connect.
+     * Warns if the certificate lacks this node's host name or the name of a served domain. Clients of the primary
+     * domain can still connect in these cases.
      *
      * @param published the host name that "dns expected" assigns to a node that has only an address; null while there
      *     is no domain

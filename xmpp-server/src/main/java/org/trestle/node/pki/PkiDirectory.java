@@ -282,7 +282,9 @@ public final class PkiDirectory {
                 folder == null ? read(name) : read(directory.resolve(folder).resolve(role.file()), name));
     }
 
-    /** Removes all other folders and all incomplete files. */
+    /**
+     * Removes the certificate folders that are not in {@code folders}, and all files that were not completely written.
+     */
     public void keepOnly(Set<String> folders) throws PkiException {
         for (String file : names(Files::isRegularFile)) {
             if (file.endsWith(TEMP_SUFFIX)) {

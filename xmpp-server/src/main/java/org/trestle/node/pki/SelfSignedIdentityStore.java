@@ -38,8 +38,8 @@ public final class SelfSignedIdentityStore {
     /**
      * Returns the self-signed identity for these names.
      *
-     * @param more additional names for a new certificate; an existing one may lack them, because some clients pin its
-     *     fingerprint
+     * @param more additional names to include if a new certificate is created. An existing certificate is not replaced
+     *     merely because it lacks them, since some clients pin its fingerprint.
      */
     ServerIdentity identity(List<String> names, List<String> more, Instant now) throws PkiException {
         Path key = directory.resolve("self.key");

@@ -73,7 +73,8 @@ public final class ConsoleClient {
         ConsoleClient client = new ConsoleClient(program);
         List<String> commandLine = Utf8Input.words(arguments);
         int exit = client.run(commandLine.subList(Math.min(1, commandLine.size()), commandLine.size()));
-        // Nothing is left to clean up, so halt instead of exit saves the time of a JVM shutdown.
+        // Nothing is left to clean up, so the program calls halt() and not exit(), which saves the time of a JVM
+        // shutdown.
         Runtime.getRuntime().halt(exit);
     }
 

@@ -8,8 +8,8 @@ public final class ConsoleException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The category of the error. Null stands for {@link ErrorCategory#INVALID}, because that class is not in the only
-     * jar that the console programs load.
+     * The category of the error; null means {@link ErrorCategory#INVALID}. The constant itself cannot be the default,
+     * because the console programs load only one jar, which does not contain {@link ErrorCategory}.
      */
     private final @Nullable ErrorCategory category;
 

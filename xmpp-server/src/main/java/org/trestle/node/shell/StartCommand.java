@@ -5,8 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Builds the command that starts a node. A node installed from the package has its own configuration, user and service,
- * and fails to start after a node run by another user has left files in its directory.
+ * Builds the command that starts a node. A node installed from the package must be started through its service, with
+ * its own configuration and user. If another user runs a node in its data directory, the files left there keep the
+ * service from starting.
  */
 public final class StartCommand {
     /** The configuration file of a node that was installed from the package. */

@@ -1,8 +1,9 @@
 package org.trestle.node.shell;
 
 /**
- * The operator's side cannot provide what a command asked for; the message is for the operator. The node converts it to
- * a {@link ConsoleException}, which depends on more than the single jar that the console programs load.
+ * Thrown when the operator's side cannot provide what a command asked for; the message is for the operator. The node
+ * converts it to a {@link ConsoleException}. The console programs cannot use that class, because it depends on classes
+ * outside the single jar that they load.
  */
 final class TerminalException extends Exception {
     private static final long serialVersionUID = 1L;

@@ -161,8 +161,9 @@ public final class BridgeSetupCommands implements Capability {
     }
 
     /**
-     * Returns the name of this node's bridge. Each node needs its own, because only the newest connection of a name receives
-     * stanzas. Guests see the name in the JID of a call, so it must not reveal the host name.
+     * Returns the default name of this node's call bridge. Each node needs a different name, because only the newest
+     * connection with a name receives stanzas. Guests see the name in the JID of a call, so it must not reveal the host
+     * name.
      */
     private static String defaultName(NodeId node) {
         UUID hash = UUID.nameUUIDFromBytes(node.value().getBytes(StandardCharsets.UTF_8));

@@ -45,8 +45,8 @@ final class Prompt {
         }
 
         /**
-         * Returns whether a line may contain a secret. An unrecognized line counts if it has as many words as a command
-         * with a secret.
+         * Returns whether a line may contain a secret. A line that matches no command is treated as secret if it has
+         * enough words to reach the secret argument of any command.
          */
         boolean isSecret(List<String> typed) {
             CommandMatcher commands = new CommandMatcher(verbs);

@@ -103,8 +103,9 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
                 return download(client, name);
             }
             requireWriteAccess(client, file);
-            // An upload always starts empty. OpenSSH's scp does not ask for truncation, but sets the length at the end.
-            // That request has no handle and no effect.
+            // An upload always starts with an empty file, so appending is refused. OpenSSH's scp does not ask for
+            // truncation, but sets the file's length at the end. That request arrives here without a handle, and has no
+            // effect.
             if (opened != null
                     && files.has(name)
                     && (opened.isOpenAppend() || options.contains(StandardOpenOption.APPEND))) {

@@ -103,7 +103,7 @@ final class SshAuthenticator implements PasswordAuthenticator, PublickeyAuthenti
         try {
             return PublicKeyEntry.parsePublicKeyEntry(line).resolvePublicKey(null, null, null);
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unknown) {
-            return null; // This version does not support the key type.
+            return null; // The stored line is malformed, or has a key type that this version does not support.
         }
     }
 

@@ -85,9 +85,9 @@ final class SshConnectionLimiter implements SessionListener, ChannelListener {
     }
 
     /**
-     * Closes one connection of the owner that holds the most.
+     * Closes one connection of the address or account that holds the most units of a limited resource.
      *
-     * @param holders the connections, oldest first, once for each unit of the resource that they hold
+     * @param holders the connections, oldest first; each appears once for every unit that it holds
      * @param preference orders the connections of owners with equal shares; the first one is closed
      */
     private void evictFromLargestShare(

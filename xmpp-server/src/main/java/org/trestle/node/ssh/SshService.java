@@ -119,7 +119,7 @@ public final class SshService implements Capability {
     private void update() {
         boolean wanted = callers.any();
         if (!wanted && !parts.cluster().serving()) {
-            return; // A joining node has not received the cluster's accounts yet.
+            return; // The port is left as it is, because a joining node has not received the cluster's accounts yet.
         }
         if (!wanted) {
             monitor.succeeded();

@@ -36,7 +36,10 @@ final class LogViewCommands {
     private static final Fields<List<LogLine>> LINES =
             Fields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
 
-    /** The text form is empty because the lines have already been streamed to the terminal. */
+    /**
+     * The output of {@code syslog follow}. Its text form is empty, because the lines have already been streamed to the
+     * terminal.
+     */
     private static final Fields<List<LogLine>> FOLLOWED = Fields.<List<LogLine>>of()
             .with("lines", Schema.list(LINE), all -> all)
             .withText(all -> "");
@@ -130,7 +133,7 @@ final class LogViewCommands {
             } else {
                 StringBuilder text = new StringBuilder();
                 newLines.lines().forEach(line -> text.append(line).append('\n'));
-                request.terminal().live(text.toString()); // Even an empty write detects a disconnect.
+                request.terminal().live(text.toString()); // The text is sent even if it is empty, because the write detects that the operator has disconnected.
             }
             if (System.nanoTime() - end >= 0
                     || Thread.currentThread().isInterrupted()

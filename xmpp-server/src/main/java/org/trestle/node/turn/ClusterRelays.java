@@ -61,7 +61,10 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     /** The change in load, in percentage points, that triggers a new announcement. */
     private static final int LOAD_CHANGE_PERCENT = 10;
 
-    /** The load below which this node's relay is listed first, because it is the nearest one. */
+    /**
+     * The load from which a relay counts as nearly full. Below it, this node's relay is listed first, because it is the
+     * nearest one.
+     */
     private static final int FULL_LOAD_PERCENT = 90;
 
     private final Cluster cluster;

@@ -78,7 +78,7 @@ final class DirectRoutePlanner {
                 TransportAddress.of(advertised, 0), TransportAddress.of(bound, 0), ports.first(), ports.last(), own));
     }
 
-    /** Returns the local address of the relayed ports that the advertised address stands for. */
+    /** Returns the local address to which the relayed ports are bound, for the IP version of the advertised address. */
     private static @Nullable InetAddress bound(RelayPlan plan) {
         return plan.advertisedAddress() instanceof Inet4Address ? plan.relayIpv4() : plan.relayIpv6();
     }

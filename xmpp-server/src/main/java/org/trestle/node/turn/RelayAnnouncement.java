@@ -33,7 +33,9 @@ public record RelayAnnouncement(
         String tlsHost,
         int load,
         String directHost) {
-    /** Creates the announcement of a relay that the other relays reach only at {@code host}. */
+    /**
+     * Creates an announcement without a {@code directHost}, so the other relays reach this relay only at {@code host}.
+     */
     public RelayAnnouncement(
             NodeId node,
             String host,
