@@ -170,8 +170,8 @@ final class RelayLifecycle {
     }
 
     /**
-     * Restores the previous settings. The caller reports why the change failed, even if the relay also fails to start
-     * with those.
+     * Restarts the relay with the previous settings, if it was enabled in them. If that start fails too, its exception
+     * is added to {@code refused} as suppressed, so that the caller still reports why the change failed.
      */
     private void rollBack(TurnState before, ConsoleException refused) {
         if (!enabled(before)) {

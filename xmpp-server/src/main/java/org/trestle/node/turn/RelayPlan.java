@@ -48,8 +48,8 @@ public record RelayPlan(
     }
 
     /**
-     * Returns a copy with a shared port that listens on {@code addresses}, provided that these include the address that
-     * the relay's clients use.
+     * Returns a copy of this plan with {@code port} as its shared port. The copy has no shared port unless
+     * {@code addresses}, on which that port listens, include a wildcard address or the relay's local address.
      */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
         boolean there =

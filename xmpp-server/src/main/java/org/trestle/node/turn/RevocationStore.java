@@ -10,9 +10,10 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 
 /**
- * Stores the revocations of users. A single counter gives each revocation a unique generation. Adding a key also writes
- * this counter, so a revocation always knows the key that was newest at its time. A row is deleted when the last key
- * that it covers is retired, because no credential from before the revocation can be valid after that.
+ * Stores the revocations of users' TURN credentials. A single counter gives each revocation a unique generation number.
+ * A change that adds a shared key also writes this counter and so conflicts with a concurrent revocation; each
+ * revocation therefore records the key that really was the newest at that time. A revocation is deleted when all keys
+ * up to that one have been retired, because no credential from before the revocation can still be valid.
  */
 final class RevocationStore {
     static final String TABLE = ".turn-revoked";
@@ -69,7 +70,10 @@ final class RevocationStore {
         return count;
     }
 
-    /** Deletes the revocations that are obsolete given the complete set {@code keys}, except that of {@code kept}. */
+    /**
+     * Deletes the revocations that cover only retired keys, except the revocation of the user {@code kept}.
+     * {@code keys} must be the complete set of keys.
+     */
     void drop(Change.Builder change, Collection<SharedKey> keys, String kept) {
         int oldest = keys.stream()
                 .filter(SharedKey::valid)

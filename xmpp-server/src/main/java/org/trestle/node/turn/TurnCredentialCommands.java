@@ -278,7 +278,8 @@ public final class TurnCredentialCommands {
     private Confirmation shortTerm(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
         SharedKey there = shared().inUse(request.argument(0));
-        // Existing runbooks run this command on each node in turn.
+        // Existing runbooks run this command on each node in turn, so repeating the current secret must not rotate the
+        // key again.
         String done = there == null
                 ? rotated(request.argument(0))
                 : "new credentials are already issued with this key, which has epoch " + there.epoch();

@@ -129,7 +129,10 @@ public final class TurnService implements TurnControl {
         });
     }
 
-    /** Waits a bounded time until the other nodes can read the change. After a timeout, it is announced later. */
+    /**
+     * Announces this relay to the cluster, and waits a bounded time until the other nodes can read the announcement. If
+     * that fails, the announcement is retried later.
+     */
     private void announce() {
         try {
             RelayLauncher.await(parts.relays().changed());

@@ -40,8 +40,8 @@ public final class TurnTables implements AutoCloseable {
     private static final String KEYS = "turn-keys";
 
     /**
-     * The table of the automatically generated key. Its name begins with a dot, so that a joining node may discard its
-     * own copy.
+     * The table of the automatically generated key. The leading dot marks it as a table that a node may discard when it
+     * joins a cluster.
      */
     private static final String GENERATED_KEYS = ".turn-keys";
 
@@ -119,7 +119,10 @@ public final class TurnTables implements AutoCloseable {
         return commit(Change.of().delete(USERS, key, row.version()));
     }
 
-    /** Creates the first key if there is none. Every running node calls this, which is safe. */
+    /**
+     * Creates the first key if there is none. Every running node calls this; the write is conditional, so only one key
+     * is created.
+     */
     public CompletionStage<Void> ensureKey(Instant now) {
         if (!tables.rows(KEYS).isEmpty() || !tables.rows(GENERATED_KEYS).isEmpty()) {
             return CompletableFuture.completedFuture(null);

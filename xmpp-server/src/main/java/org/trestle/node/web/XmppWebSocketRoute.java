@@ -30,7 +30,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
             ChannelHandler frames =
                     now == null ? null : now.webSocket(link.channel(), client(request), link::authenticated);
             if (frames != null) {
-                // XMPP limits the connection from here on, by the client's address instead of that of a proxy.
+                // From here on, the XMPP server applies its own connection limits, which count the client's address
+                // instead of a proxy's.
                 link.ticket().authenticated();
             }
             return frames;

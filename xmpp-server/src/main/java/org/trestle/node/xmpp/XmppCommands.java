@@ -28,7 +28,10 @@ import org.trestle.xmpp.policy.Setting;
 
 /** The {@code xmpp} commands that control this node's XMPP server and its cluster-wide settings. */
 public final class XmppCommands {
-    /** A limit that cannot be reached. It is stored as a number so that nodes of every release can read it. */
+    /**
+     * The value that stands for "no limit". It is an ordinary number, too large to be reached, so that nodes of every
+     * release can read it.
+     */
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int CLIENT_PORT = 5222;

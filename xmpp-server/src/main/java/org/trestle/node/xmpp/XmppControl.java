@@ -46,7 +46,10 @@ public interface XmppControl extends ServiceSwitch {
     /** Restarts XMPP without affecting cluster membership. */
     void restart() throws ConsoleException;
 
-    /** Drains the clients of this node, redirecting those that cannot resume to the host; null cancels the drain. */
+    /**
+     * Drains the clients of this node. Clients that cannot resume their sessions are redirected to {@code host}. A null
+     * host cancels the drain.
+     */
     void drain(@Nullable String host) throws ConsoleException;
 
     /** Returns the host to which clients are redirected, or null if this node accepts them. */

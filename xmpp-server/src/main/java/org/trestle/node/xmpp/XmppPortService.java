@@ -14,10 +14,10 @@ import org.trestle.net.port.PortService;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 
 /**
- * Serves XMPP clients on the shared port.
+ * Serves XMPP clients on the port that XMPP shares with HTTPS and TURN.
  *
  * @param context supplies the TLS context of the client port
- * @param adopter {@link XmppService#adopt}
+ * @param adopter hands a connection over to the XMPP server; see {@link XmppService#adopt}
  */
 public record XmppPortService(Supplier<SslContext> context, BiPredicate<Channel, ConnectionPeer> adopter)
         implements PortService {

@@ -109,7 +109,8 @@ public record ExternalTurnServer(String id, Map<Field, String> values) {
     }
 
     /**
-     * Returns the transports to probe, most likely first. An operator who overrides the TCP port knows that it is open.
+     * Returns the transports to probe, in order. TCP comes first if the operator has set a TCP port, because that port
+     * is then likely to be open.
      */
     List<Protocol> transports() {
         return value(Field.TCP_PORT).isEmpty()

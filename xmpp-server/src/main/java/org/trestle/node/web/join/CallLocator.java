@@ -53,7 +53,7 @@ public final class CallLocator {
         ClusterStatus now = status.get();
         for (Peer node : now.peers()) {
             if (!node.up()) {
-                continue; // Its call bridges reconnect to another node.
+                continue; // The call bridges of a node that is down reconnect to another node.
             }
             nodes.add(
                     node.id().equals(now.self())

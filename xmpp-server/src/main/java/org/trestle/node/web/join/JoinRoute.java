@@ -138,9 +138,10 @@ public final class JoinRoute implements JsonRoute {
             return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
         }
         if (objection != null) {
-            attempt.failed(); // It is counted at once, so that parallel guesses cannot exceed the limit.
+            attempt.failed(); // Counting the failure before the lookup keeps parallel guesses within the limit.
         }
-        // A refusal by a space takes the same path as an unknown ID, so that neither its answer nor its timing differs.
+        // If a space has refused the guest, the call bridges are still queried, as for an unknown call ID. Neither the
+        // response nor its timing then reveals that the space exists.
         CompletionStage<List<CallLookupResponse>> lookedUp =
                 admission.policy().allowsIdEntry() ? search.ask(lookup) : CompletableFuture.completedFuture(List.of());
         return lookedUp.thenCompose(answers -> {
@@ -241,7 +242,7 @@ public final class JoinRoute implements JsonRoute {
         });
     }
 
-    /** Redirects a guest link of the older product to the join page. */
+    /** Redirects a guest link in the format of Cisco Meeting Server to the join page. */
     private static HttpAnswer redirectInvitation(HttpRequest request) {
         String id = request.parameter("id");
         String secret = request.parameter("secret");
@@ -256,7 +257,10 @@ public final class JoinRoute implements JsonRoute {
         return request.client().getHostString();
     }
 
-    /** This has its own log statement, so that the log's rate limit for it does not hide the causes of other refusals. */
+    /**
+     * Logs and refuses a request that exceeds the rate limit. The log is rate limited per statement, so a separate
+     * statement keeps a flood of these requests from suppressing the log lines of other refusals.
+     */
     private static HttpAnswer rateLimited(HttpRequest request, CaseNumber number) {
         LOG.warn(
                 "join case={} peer={} refused: it has asked more often than the rate limit per address allows",

@@ -209,7 +209,8 @@ public final class AdminAuthenticator {
     }
 
     /**
-     * Reports a logout that was not committed. The browser discards the cookie, but a copy of it would remain valid.
+     * Returns the error response for a logout that the cluster could not commit. The response clears the browser's
+     * cookie, but the session remains valid for anyone who has a copy of that cookie.
      */
     private HttpAnswer logoutNotCommitted(HttpRequest request) {
         return errors.error(

@@ -120,7 +120,10 @@ final class WebSessionStore {
         return other.session().jid().equals(session.jid());
     }
 
-    /** Creates a local session. It gets a new token because a commit that timed out may still be applied later. */
+    /**
+     * Creates a session that is stored only on this node. It never reuses the token of an attempt to store the session
+     * in the cluster, because a commit that timed out may still be applied later.
+     */
     private NewSession beginLocally(Session session) {
         String token = token();
         synchronized (localSessions) {

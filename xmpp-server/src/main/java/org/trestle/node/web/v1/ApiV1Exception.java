@@ -69,7 +69,7 @@ final class ApiV1Exception extends Exception {
         return new ApiV1Exception(status, XmlResponses.of("invalidOperation"), message);
     }
 
-    /** Converts the failure of a change that {@code operation} attempted. */
+    /** Converts the exception with which {@code operation} failed into an API error. */
     static ApiV1Exception of(ConsoleException refused, ApiV1Operation operation) {
         if (refused.getCause() instanceof SpaceException cause) {
             return of(cause, operation);

@@ -63,7 +63,7 @@ record ApiV1Request(
         return path.get(1);
     }
 
-    /** Returns the ID in the path as a UUID is stored, which is in lower case. */
+    /** Returns the ID in the path in lower case, which is how UUIDs are stored. */
     String uuid() {
         return id().toLowerCase(Locale.ROOT);
     }

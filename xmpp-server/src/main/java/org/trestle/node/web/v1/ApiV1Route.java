@@ -98,7 +98,10 @@ public final class ApiV1Route implements HttpRoute {
         });
     }
 
-    /** Any other failure is an internal error, which the server logs and answers with status 500. */
+    /**
+     * Answers with a "busy" error if the executor has rejected the request. Any other failure is passed on as an
+     * internal error, which the server logs and answers with status 500.
+     */
     private static CompletionStage<HttpAnswer> busyIfRejected(Throwable failure) {
         return failure instanceof RejectedExecutionException
                 ? HttpRoute.now(ApiV1Exception.busy("too many requests are running on this node; try again in a moment")

@@ -107,7 +107,10 @@ final class CallsResource {
         return space == null ? "" : space.displayName();
     }
 
-    /** The correlator identifies a call across bridges. The ID does that already, so both have the same value. */
+    /**
+     * Builds the summary of a call. The API's {@code callCorrelator} identifies a call across bridges; the call's ID
+     * already does that, so it is used for both.
+     */
     private Element.Builder summary(LiveCall call) {
         return XmlResponses.of("call")
                 .attribute("id", call.id())

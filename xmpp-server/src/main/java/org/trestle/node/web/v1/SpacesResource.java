@@ -60,7 +60,7 @@ final class SpacesResource {
         Element.Builder element = summary(space);
         for (SpaceField field : SpaceField.values()) {
             String value = switch (field) {
-                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // The summary contains them.
+                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // summary() has already added these fields.
                 case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
                 case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
                 case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);
