@@ -32,7 +32,10 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private final ComponentSequence sequence;
     private int pings;
 
-    /** Whether the connection has been sent a stanza of another peer, and has not reported yet that it is closing. */
+    /**
+     * Whether a stanza from another peer has been written to this connection. It is reset when the router has been
+     * notified that the connection is closing.
+     */
     private boolean inUse;
 
     private boolean disconnected;
@@ -65,8 +68,8 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     /**
-     * All connections of a component share one audience, so that the tracked presence survives a switch to another
-     * connection.
+     * Returns the key under which the presence delivered to this connection is tracked. All connections of a component
+     * share the key, so that the tracked presence survives a switch to another connection.
      */
     @Override
     public String audience() {
@@ -100,7 +103,10 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         }
     }
 
-    /** A stanza that the stream has rejected also uses up a sequence number. */
+    /**
+     * Advances the sequence number for a stanza that the stream has rejected, because the component counts that stanza
+     * too.
+     */
     @Override
     public void answered(@Nullable Stanza reply) {
         sequence.next();

@@ -83,8 +83,9 @@ public final class ComponentDrainer {
     }
 
     /**
-     * Selects the oldest connection of the next component in alphabetical order, so that its newest connection keeps
-     * receiving stanzas.
+     * Returns the next connection to redirect, or null. Components are taken in alphabetical order, except that one
+     * which has already been redirected is skipped until it has connected to another node. The component's oldest
+     * connection is chosen, so that its newest one keeps receiving stanzas.
      */
     private @Nullable ComponentConnection next() {
         TreeMap<String, ComponentConnection> oldest = new TreeMap<>();

@@ -80,8 +80,9 @@ final class ComponentSequence {
             return;
         }
         requests++;
-        // The first barrier brings the stanzas to their recipients' event loops. The second covers the replication
-        // records that those loops then write.
+        // Wait twice for the other nodes' acknowledgements. After the first wait, the stanzas have reached the event
+        // loops of their recipients. After the second, the replication records that those loops wrote for them are safe
+        // too.
         pendingCommits.whenSettled(() ->
                 replication.whenSafe(connection, () -> replication.whenSafe(connection, () -> answer(request))));
     }

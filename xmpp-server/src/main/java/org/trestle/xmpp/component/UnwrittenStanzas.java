@@ -39,7 +39,10 @@ final class UnwrittenStanzas {
         memory.retain(stanza);
     }
 
-    /** Confirms a dropped stanza to its source, in order after the stanzas that are still unwritten. */
+    /**
+     * Reports a deliberately dropped stanza to its source as written. The report waits for the earlier unwritten
+     * stanzas, so that sources are notified in order.
+     */
     void skip(StanzaSource source) {
         if (entries.isEmpty()) {
             source.written();
@@ -48,7 +51,10 @@ final class UnwrittenStanzas {
         }
     }
 
-    /** Confirms the stanzas up to this count, which have reached the socket, to their sources. */
+    /**
+     * Removes the stanzas that have reached the socket, and notifies their sources. {@code stanzas} is the number of
+     * stanzas that the stream has written in total.
+     */
     void written(int stanzas) {
         for (Entry first = entries.peek(); first != null && first.number - stanzas <= 0; first = entries.peek()) {
             entries.remove();

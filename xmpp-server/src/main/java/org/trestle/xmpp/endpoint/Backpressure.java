@@ -71,7 +71,8 @@ final class Backpressure {
 
     private void pause() {
         updateAllowance();
-        // A shorter pause is not worth changing the socket's interest set twice.
+        // Skip the pause if little allowance is left: a very short pause is not worth turning the socket's reads off
+        // and on again.
         if (allowanceNanos < maxPauseNanos / REPLENISH_DIVISOR) {
             context.meters().pauseSkipped();
             return;
@@ -83,10 +84,7 @@ final class Backpressure {
         endpoint.setReading(false);
     }
 
-    /**
-     * Ends the pause if the allowance is used up. A timer that fires despite its cancellation finds time left and does
-     * nothing.
-     */
+    /** Ends the pause if the allowance is used up. The check makes it harmless for a cancelled timer to fire anyway. */
     private void onPauseTimeout() {
         if (paused) {
             updateAllowance();

@@ -32,7 +32,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     public enum Delivery {
         /** The endpoint has accepted the stanza. */
         ACCEPTED,
-        /** There is no room for a stanza that cannot be refused. */
+        /**
+         * The endpoint has no room for the stanza, and the stanza is of a kind that cannot be bounced to its sender.
+         */
         FULL,
         /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be notified. */
         REFUSED,
@@ -228,8 +230,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     }
 
     /**
-     * Delivers a room stanza, which every node derives from the replicated log. It is omitted if its author is
-     * anonymous and would otherwise use up the queue of an account.
+     * Delivers a room stanza, which every node derives from the replicated log. The stanza is omitted if an anonymous
+     * occupant caused it and this endpoint belongs to an account whose outbound queue anonymous senders would otherwise
+     * fill.
      *
      * @param author the real address of the occupant who caused the stanza, or null if it must be delivered
      */
@@ -310,7 +313,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
 
     // Inbound stanzas, which subclasses handle.
 
-    /** Charges a request of the peer until {@code done} completes, and stops reading while too many are pending. Runs on the endpoint's event loop. */
+    /**
+     * Accounts for the memory of a request from the peer until {@code done} completes, and stops reading from the peer
+     * while too many requests are pending. Runs on the endpoint's event loop.
+     */
     public final void pending(Stanza request, CompletionStage<?> done) {
         pending.add(request, done);
     }

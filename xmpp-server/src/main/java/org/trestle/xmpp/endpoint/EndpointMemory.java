@@ -159,7 +159,10 @@ public final class EndpointMemory {
         return retainedStanzas;
     }
 
-    /** Returns how far the peer is behind. Retained stanzas and buffered output are usually the same stanzas. */
+    /**
+     * Returns the bytes that the peer has yet to receive. This is the larger of the retained stanzas and the stream's
+     * buffers, not their sum, because both usually hold the same stanzas.
+     */
     long behindBytes() {
         return Math.max(backlogBytes(), buffers.heapBytes() + buffers.directBytes());
     }

@@ -30,7 +30,10 @@ public final class QueueAdmission {
      */
     private static final int SLOW_PEER_MARGIN = 10;
 
-    /** A stanza of up to this size for a peer that keeps up is admitted up to the highest ceiling, so a burst does not affect it. */
+    /**
+     * A stanza of up to this size is admitted up to {@link #RESERVED_CEILING} if its recipient keeps up with its
+     * output, so that a burst of traffic to other peers does not affect that recipient.
+     */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
     // The endpoint's queue limit is divided by these numbers to get the thresholds for anonymous senders.
@@ -63,8 +66,9 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether a stanza without room is refused. Otherwise the recipient's stream ends, so that it does not mistake what it has
-     * received for everything. An anonymous sender is always refused, because it must not be able to end another session.
+     * Returns whether this stanza may be refused if there is no room for it. For any other stanza, the recipient's
+     * stream is ended instead, so that the recipient does not miss a stanza without noticing. Stanzas from anonymous
+     * senders may always be refused, because such a sender must not be able to end another user's session.
      */
     public static boolean isRefusable(Stanza stanza, Priority sender) {
         return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
@@ -100,7 +104,9 @@ public final class QueueAdmission {
     boolean admits(Stanza stanza, Priority sender) {
         int size = stanza.footprint();
         boolean anonymous = sender == Priority.ANONYMOUS;
-        // Anonymous senders must not build up the queues of many accounts in the reserved part of the budgets.
+        // Part of each budget is reserved for recipients that keep up. A stanza from an anonymous sender to an account
+        // may use that part only while the account's backlog is small, so that anonymous senders cannot exhaust it by
+        // filling the queues of many accounts.
         boolean reserved = (anonymous && endpoint.priority() == Priority.ACCOUNT)
                 ? memory.behindBytes() + size <= MemoryLimits.SMALL_BACKLOG_BYTES && !memory.isStalled()
                 : isKeepingUp();
@@ -170,9 +176,10 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether the queue has room for a stanza from an anonymous sender. Anonymous senders together may fill one
-     * half of the queue, and a single one a quarter if the peer is stalled. The third quarter is open to anonymous
-     * senders with little in the queue, and the last quarter is closed to all of them.
+     * Returns whether the queue has room for a stanza from an anonymous sender. No such stanza may fill the queue
+     * beyond three quarters of its limit. Once anonymous senders together hold half of the limit, only those that have
+     * little in the queue are admitted. While the peer is stalled, a single sender is also limited to a quarter, unless
+     * the stanza comes through a room.
      */
     private boolean admitsFromAnonymous(Stanza stanza, boolean fromRoom) {
         long queued = queueCost();

@@ -52,8 +52,9 @@ public final class SessionMemory {
     }
 
     /**
-     * Charges a stanza to the {@linkplain #routing routing budget} if it fits. A short queue is admitted with the next higher priority,
-     * and anonymous senders may fill only half of any queue.
+     * Charges a stanza to the {@linkplain #routing routing budget}, and returns false if it does not fit. While the
+     * queue is short, the stanza is charged with a higher priority than its sender has. Anonymous senders may fill only
+     * half of any queue.
      *
      * @param queued the bytes that the queue already holds
      * @param maxQueued the limit of that queue
@@ -116,7 +117,10 @@ public final class SessionMemory {
         largeReplicatedQueues.addAndGet(bytes);
     }
 
-    /** Returns whether a standby with the same limits as this node would have room for a larger queue of this priority. */
+    /**
+     * Returns whether the replicated queues of this node may grow by {@code bytes} for a session of this priority. It
+     * assumes that the standby has the same replica budget as this node.
+     */
     boolean replicationAdmits(long bytes, Priority priority) {
         long share = priority == Priority.ANONYMOUS
                 ? percent(replicas, ANONYMOUS_REPLICA_PERCENT)

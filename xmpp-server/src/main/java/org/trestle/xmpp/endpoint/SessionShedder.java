@@ -126,7 +126,10 @@ final class SessionShedder {
                 .newStream(); // The buffers that the closed stream still holds stop counting as the endpoint's memory.
     }
 
-    /** Schedules a pass if the use has crossed the threshold. The caller may be in the middle of a delivery. */
+    /**
+     * Schedules a shedding pass if the budget's usage exceeds the threshold. The pass runs in a later task, because the
+     * caller may be in the middle of delivering a stanza.
+     */
     void charged(EventLoop loop) {
         if (budget.used() > threshold && running.compareAndSet(false, true)) {
             try {
@@ -184,8 +187,8 @@ final class SessionShedder {
                 anonymous += endpoint.priority() == Priority.ANONYMOUS ? bytes : 0;
             }
         }
-        // Only the first rank that has candidates is ended, so that the next pass judges the other ranks by the actual
-        // usage.
+        // A pass ends sessions of only one rank, the first that qualifies. The next pass then decides about the other
+        // ranks from the memory that was actually freed.
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
             long excess = used - SessionMemory.percent(budget, rank.target);

@@ -69,7 +69,7 @@ final class IqDispatcher {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
             requester.pauseReading(
-                    answered); // A response from another thread releases the sender in a later task of this loop.
+                    answered); // The sender is still resumed after this pause: a response from another thread does so in a later task of this loop.
         }
     }
 

@@ -104,7 +104,8 @@ final class UserInfoCommands {
                 List.of(Integer.toString(context.roster(account).children().size()))));
         fields.add(Field.result("onlineresources", resources));
         if (!addresses.isEmpty()) {
-            // The IP addresses of connections to other nodes are not known here.
+            // Only the IP addresses of connections to this node are listed, because those of other nodes are not known
+            // here.
             fields.add(Field.result("ipaddresses", List.copyOf(addresses)));
         }
         return DataForm.result(AdminCommand.ADMIN, fields).element();

@@ -52,7 +52,10 @@ final class BlockListCache implements RouteHooks.Filter {
         return subscription;
     }
 
-    /** Reloads the current row from the table, because reads and change events may arrive in any order. */
+    /**
+     * Updates the cached list of the account that {@code hint} belongs to. The row is read from the table again,
+     * because reads and change events may arrive in any order and {@code hint} may be out of date.
+     */
     private void refresh(@Nullable Row hint) {
         if (hint != null) {
             lists.compute(hint.key(), (account, old) -> {

@@ -19,7 +19,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /** Commits the changes to an account's block list in the order of the requests, and answers them. */
 final class BlockListWriter {
-    /** A change is retried when another node has changed the same list first. */
+    /**
+     * The maximum number of attempts to commit a change. An attempt fails if another node has changed the same list
+     * first.
+     */
     private static final int MAX_ATTEMPTS = 10;
 
     private final FeatureServices site;

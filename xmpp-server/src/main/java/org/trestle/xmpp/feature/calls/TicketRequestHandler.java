@@ -66,7 +66,7 @@ final class TicketRequestHandler implements IqHandler {
             return;
         }
         if (ticket != null) {
-            attempt.cancelled(); // A signature cannot be guessed.
+            attempt.cancelled(); // A renewal does not count against the rate limit, because a ticket's signature cannot be guessed.
             admission.renew(ticket, account).thenAccept(result -> answer(request, result));
             return;
         }
@@ -90,7 +90,10 @@ final class TicketRequestHandler implements IqHandler {
         });
     }
 
-    /** A value that is too long is cut to a length at which it still matches nothing. */
+    /**
+     * Returns an attribute of the request, or an empty string. An overlong value is truncated to one character more
+     * than {@link #MAX_VALUE_CHARS}, so that it still matches no valid value.
+     */
     private static String value(IqRequest request, String name) {
         String value = Objects.requireNonNullElse(request.element().attribute(name), "");
         return value.substring(0, Math.min(value.length(), MAX_VALUE_CHARS + 1));

@@ -63,7 +63,7 @@ public final class CallAdmission {
         return policy.get();
     }
 
-    /** Returns whether any space exists, so that a wrong call ID can be a guess. */
+    /** Returns whether any space exists. If so, a wrong call ID may be an attempt to guess the ID of a space. */
     public boolean hasSpaces() {
         return !spaces.isEmpty();
     }
