@@ -114,7 +114,10 @@ final class ServicesPush {
         }
     }
 
-    /** Runs a step that returns whether it has scheduled another one. Otherwise, or if the step fails, the round ends. */
+    /**
+     * Runs one step of a round of pushes. The step returns whether it has scheduled a further step. The round ends if
+     * it has not, or if it throws.
+     */
     private void runStep(BooleanSupplier step) {
         boolean continues = false;
         try {

@@ -132,8 +132,8 @@ final class FocusAlias implements DomainService {
     }
 
     /**
-     * Returns a reply that makes the client retry after 1, 2 and 4 seconds, whereas an error would make it give up.
-     * {@code request} is the client's request.
+     * Returns a "not ready" result for the client's {@code request}. This makes the client retry after 1, 2 and 4
+     * seconds, whereas an error would make it give up.
      */
     private static Iq notReady(JitsiInstallation setup, Iq request) {
         Element conference = Element.of("conference", Jitsi.FOCUS)

@@ -28,7 +28,8 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
             return null;
         }
         JitsiInstallation setup = installationOf(to);
-        // A stanza with another sender is being forwarded by a room or the focus alias, and has been checked before.
+        // If the from address is not the session's own, a room or the focus alias is forwarding the stanza, which has
+        // then already been checked.
         if (setup == null
                 || !from.bare().equals(session.address().bare())
                 || (stanza instanceof Presence && !setup.isServiceAccount(to))) {
@@ -60,8 +61,9 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
     }
 
     /**
-     * Returns whether the sender takes part in the call. A call that was in progress when the operator enabled tokens
-     * continues, but its participants cannot reach any other room.
+     * Returns whether the session is an occupant of the addressed room or, if {@code to} is not a room, of any room of
+     * the installation. This lets a call continue that was in progress when the operator enabled tokens, without giving
+     * its participants access to other rooms.
      */
     private boolean isInCall(JitsiInstallation setup, ClientSession session, Jid to) {
         if (to.bare() instanceof BareJid room && !setup.isServiceAccount(to)) {

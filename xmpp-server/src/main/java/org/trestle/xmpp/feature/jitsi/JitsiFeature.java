@@ -76,8 +76,8 @@ public final class JitsiFeature implements Feature {
     }
 
     /**
-     * Builds the message that spares a new client its discovery requests: the identities of its domain, and the
-     * features of the domain and its services.
+     * Builds a message with the service discovery information of a new client's domain, so that the client need not
+     * request it. The message contains the domain's identities, and the features of the domain and its services.
      */
     private Message welcome(DiscoInfo domain, FullJid newcomer) {
         Set<String> features = new TreeSet<>(domain.features());

@@ -63,7 +63,10 @@ public final class JitsiInstallations {
         return known.get(domain);
     }
 
-    /** Returns the installation whose meetings are at this domain, or null. An installation precedes a tenant of the same name. */
+    /**
+     * Returns the installation whose meetings are at this domain, or null. If the domain is both the room domain of one
+     * installation and a tenant's domain of another, the former is returned.
+     */
     public @Nullable JitsiInstallation ofMeetings(String domain) {
         JitsiInstallation found = null;
         for (JitsiInstallation each : known.values()) {

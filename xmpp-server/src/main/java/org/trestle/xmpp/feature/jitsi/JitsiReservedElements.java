@@ -34,7 +34,10 @@ final class JitsiReservedElements {
             List.of("display-name", "delay", "json-message"),
             element -> !element.name().equals("json-message") || posesAsServer(element));
 
-    /** The client takes a subject from any message, not only from one that the room has accepted as a subject change. */
+    /**
+     * Matches {@code subject} elements. Jitsi's client displays a subject from any message, even if the room has not
+     * accepted that message as a subject change.
+     */
     static final ElementFilter SUBJECT = new ElementFilter(List.of("subject"), element -> true);
 
     private JitsiReservedElements() {}

@@ -109,8 +109,9 @@ final class JitsiServiceDispatcher implements DomainService {
     }
 
     /**
-     * Returns the room that the request names, or else the room in the session's URL, or else any meeting that the
-     * sender is in. The last case covers breakout rooms, whose names differ from the URL.
+     * Returns the meeting that a request concerns, or null. The sender must be an occupant of it. The room that the
+     * request names is preferred, then the room in the session's URL, then any other meeting. The last case covers
+     * breakout rooms, whose names differ from the one in the URL.
      */
     private @Nullable BareJid room(@Nullable String named, JitsiInstallation setup, Endpoint sender) {
         if (named != null

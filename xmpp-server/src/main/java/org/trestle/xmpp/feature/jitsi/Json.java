@@ -47,8 +47,8 @@ public final class Json {
     }
 
     /**
-     * Escapes ampersands, because clients resolve entities a second time before parsing. An entity for a quotation mark
-     * would end its JSON string.
+     * Builds a {@code json-message} element with all ampersands written as JSON escapes. Clients resolve XML entities a
+     * second time before they parse the JSON, so an entity for a quotation mark would otherwise end a JSON string.
      */
     private static Element.Builder messageElement(String json) {
         return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));

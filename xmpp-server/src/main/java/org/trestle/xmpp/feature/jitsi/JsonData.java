@@ -43,7 +43,10 @@ public final class JsonData {
         return data.change(room, now -> edited(now, edit));
     }
 
-    /** Changes the object. If it differs, {@code more} adds further writes to the same change. */
+    /**
+     * Applies an edit to the object. If the edit modifies the object, {@code more} adds further writes to the same
+     * change.
+     */
     public CompletionStage<Boolean> change(
             BareJid room, Consumer<Map<String, @Nullable Object>> edit, Consumer<Change.Builder> more) {
         return data.change(room, now -> edited(now, edit), more);

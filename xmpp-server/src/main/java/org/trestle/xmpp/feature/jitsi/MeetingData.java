@@ -81,7 +81,7 @@ public final class MeetingData {
         return change(room, edit, more -> {});
     }
 
-    /** Applies an edit. If the value differs, {@code more} adds further writes to the same change. */
+    /** Applies an edit. If the edit modifies the value, {@code more} adds further writes to the same change. */
     public CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more) {
         return change(room, edit, more, 1);
     }
@@ -108,7 +108,7 @@ public final class MeetingData {
                         : change(room, edit, more, attempt + 1));
     }
 
-    /** Adds the edit to a larger change, which then fails as a whole after a concurrent write. */
+    /** Adds the edit to a larger change. That whole change fails if the meeting's row is written concurrently. */
     void change(Change.Builder change, BareJid room, Edit edit) {
         Row row = tables.get(table, room.toString());
         byte[] before = value(row);

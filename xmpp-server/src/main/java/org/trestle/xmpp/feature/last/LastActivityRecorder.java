@@ -17,9 +17,9 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.FeatureServices;
 
 /**
- * Collects the logins and final logouts on this node, and the logouts that a lost node could not record, and commits
- * them in batches. It commits at most one change of {@link #MAX_BATCH_ACCOUNTS} accounts per {@link #PERIOD}, regardless of the
- * login rate.
+ * Records the last activity of accounts in the replicated table: logins on this node, the end of an account's last
+ * session on this node, and the logouts that a failed node could not record. Updates are committed in batches, at most
+ * one batch of {@link #MAX_BATCH_ACCOUNTS} accounts per {@link #PERIOD}, regardless of the login rate.
  */
 final class LastActivityRecorder implements Directory.Listener {
     static final Duration PERIOD = Duration.ofSeconds(5);

@@ -296,7 +296,10 @@ public final class Rooms {
                         : commit(decision, number + 1));
     }
 
-    /** Commits a change of {@link #TABLE_PREFIX}. It counts as anonymous, because any participant may have caused it. */
+    /**
+     * Commits a change to tables whose names start with {@link #TABLE_PREFIX}. Its memory is admitted with the priority
+     * of an anonymous user, because any participant may have caused it.
+     */
     public CompletionStage<Result> commit(Change change) {
         try {
             return writer.admit(change, Priority.ANONYMOUS, null, writer::commit)

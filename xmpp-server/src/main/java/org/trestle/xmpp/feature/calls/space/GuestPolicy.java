@@ -69,7 +69,10 @@ public record GuestPolicy(
         return Boolean.parseBoolean(choice(values, field, List.of("true", "false")));
     }
 
-    /** The first choice is the default. */
+    /**
+     * Returns the value of a field, which must be one of {@code choices}. A missing or empty field yields the first
+     * choice.
+     */
     private static String choice(Map<String, String> values, String field, List<String> choices) {
         String value = values.getOrDefault(field, "").strip().toLowerCase(Locale.ROOT);
         if (!value.isEmpty() && !choices.contains(value)) {

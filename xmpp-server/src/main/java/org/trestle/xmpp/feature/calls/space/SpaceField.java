@@ -21,9 +21,9 @@ public enum SpaceField {
     /** If it is {@code false}, only the owner may join. */
     NON_MEMBER_ACCESS("nonMemberAccess", "guest access"),
     OWNER_JID("ownerJid", "owner"),
-    /** Stored for scripts of the older product; it has no effect. */
+    /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
     CDR_TAG("cdrTag", "CDR tag"),
-    /** Stored for scripts of the older product; it has no effect. */
+    /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
     DEFAULT_LAYOUT("defaultLayout", "default layout");
 
     private static final int MAX_TEXT_CHARS = 200;

@@ -116,7 +116,10 @@ public final class SpaceStore {
         });
     }
 
-    /** Unsets the owner wherever it is a deleted account, so that a later account of the same name owns nothing. */
+    /**
+     * Unsets the owner of each space whose owner is a deleted account, so that a later account with the same name does
+     * not inherit the space.
+     */
     public CompletionStage<Void> removeOwners(Predicate<String> deleted) {
         List<CompletableFuture<?>> changes = new ArrayList<>();
         tables.batch(() -> {

@@ -82,7 +82,10 @@ public final class AvModerationService implements JitsiService {
         return who.role() == Role.MODERATOR && !who.nick().equals(Jitsi.FOCUS_NICK);
     }
 
-    /** Adds a moderator to every list, including a participant who becomes a moderator later. */
+    /**
+     * Allows a moderator to unmute every media type that is being moderated. This also applies to a participant who
+     * becomes a moderator after joining.
+     */
     private void approve(BareJid room, Occupant moderator) {
         Map<String, @Nullable Object> now = data().get(room);
         String occupant = room + "/" + moderator.nick();
@@ -209,7 +212,10 @@ public final class AvModerationService implements JitsiService {
         }
     }
 
-    /** Sends the state after the join, because clients listen only once they have received their self-presence. */
+    /**
+     * Sends the moderation state to an occupant who has just joined. It cannot be sent earlier, because clients listen
+     * for it only once they have received their self-presence.
+     */
     private void sendState(BareJid room, Occupant newcomer) {
         Map<String, @Nullable Object> all = data().get(room);
         for (String media : MediaModeration.MEDIA) {

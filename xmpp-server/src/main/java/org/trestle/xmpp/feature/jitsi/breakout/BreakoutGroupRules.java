@@ -17,7 +17,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * left.
  */
 record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
-    /** Clients derive their nickname from this prefix of an anonymous user name. */
+    /** Matches the nickname that clients derive from an anonymous user name: its first eight hexadecimal digits. */
     private static final Pattern ANONYMOUS_NICK = Pattern.compile("[0-9a-f]{8}");
 
     @Override
@@ -47,8 +47,9 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
     }
 
     /**
-     * Returns whether the nickname belongs to another user. This also protects a user who is moving to a breakout room
-     * and is briefly in no room.
+     * Returns whether the nickname has the form that clients derive from an anonymous user name, but does not match the
+     * anonymous name {@code local}. Unlike a check against the occupants, this also protects the nickname of a user who
+     * is briefly in no room while moving to a breakout room.
      */
     private static boolean belongsToAnotherUser(String nick, @Nullable String local) {
         return local != null

@@ -25,7 +25,10 @@ record BreakoutRules(BreakoutService breakout) implements RoomRules {
                 : StanzaError.of(Condition.NOT_ALLOWED, "this breakout room does not belong to any meeting");
     }
 
-    /** Applies the lobby of the main room to breakout rooms. A client that gets this error goes to the lobby. */
+    /**
+     * Refuses a user who has not been admitted to the meeting while its main room has a lobby. A client that receives
+     * this error joins the lobby.
+     */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid who) {
         BareJid main = breakout.main(room);

@@ -54,7 +54,7 @@ public final class RoomMetadataService implements JitsiService {
     public void start(Meetings all) {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
-            if (!after.isEmpty()) { // The metadata is empty when the meeting has ended.
+            if (!after.isEmpty()) { // Empty metadata means that the meeting has ended, so nothing is sent for it.
                 all.send(this, room, who -> true, Json.message(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");

@@ -99,7 +99,10 @@ public final class PermissionsService implements JitsiService, RoomRules {
         return error != null || recorder == null ? error : recording(occupant, recorder);
     }
 
-    /** Checks the room that the request names, because the gateway joins it and bypasses its lobby and password. */
+    /**
+     * Checks the permission for a dial-out request. The request may name only the occupant's own room, because the
+     * gateway joins the named room and bypasses its lobby and password.
+     */
     private static @Nullable StanzaError dialling(BareJid room, Occupant occupant, Element dial) {
         for (Element header : dial.children()) {
             if ("JvbRoomName".equalsIgnoreCase(header.attribute("name"))

@@ -45,7 +45,8 @@ final class KeyDownloader {
                 })));
         exchange.whenComplete((response, failure) ->
                 result.complete(failure == null ? read(response.statusCode(), body.toByteArray()) : failed(failure)));
-        // A request's own timeout ends with the response headers, and would let a stalled body wait forever.
+        // The timeout of an HTTP request applies only until the response headers arrive. This timeout also covers a
+        // body that stalls.
         return result.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(KeyDownloader::failed)
                 .whenComplete((lookup, none) -> exchange.cancel(true));

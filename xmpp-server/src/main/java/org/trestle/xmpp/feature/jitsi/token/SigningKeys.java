@@ -20,7 +20,10 @@ public record SigningKeys(List<SigningKey> keys) {
     public static final int MAX_FILE_BYTES = 256 << 10;
     private static final int MAX_KEYS = 100;
 
-    /** Matches the beginning of JSON, including a single bracket, which is the first line of indented JSON. */
+    /**
+     * Matches text that begins like JSON. A lone opening bracket or brace also matches, because it is the first line of
+     * indented JSON.
+     */
     private static final Pattern JSON = Pattern.compile("(?s)(\\[\\s*)?\\{\\s*([\"“].*|})?|\\[\\s*]?");
 
     private static final Pattern JWK_MEMBER = Pattern.compile("\\b(kty|x5c)\\\\?[\"'”]?\\s*:");
@@ -70,7 +73,10 @@ public record SigningKeys(List<SigningKey> keys) {
         return keys.isEmpty() ? inSecondEncoding(text) : keys;
     }
 
-    /** Reads DER in hexadecimal, and a whole PEM or JSON file in base64, which is how Kubernetes shows secrets. */
+    /**
+     * Reads keys that have been encoded once more: DER in hexadecimal, or a whole PEM or JSON file in base64, which is
+     * how Kubernetes shows secrets.
+     */
     private static List<SigningKey> inSecondEncoding(String text) throws KeyFormatException {
         String hex = text.replaceAll("[\\s:]", "");
         if (hex.length() % 2 == 0 && hex.chars().allMatch(HexFormat::isHexDigit)) {

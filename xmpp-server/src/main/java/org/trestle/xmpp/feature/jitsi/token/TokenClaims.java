@@ -76,7 +76,10 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
         return context.get("user") instanceof Map<?, ?> user ? user : Map.of();
     }
 
-    /** Returns whether the user is a moderator. Token issuers express this in two ways. */
+    /**
+     * Returns whether the token makes the user a moderator, either with {@code moderator: true} or with
+     * {@code affiliation: owner}.
+     */
     boolean isModerator() {
         return "true".equals(String.valueOf(user().get("moderator"))) || "owner".equals(user().get("affiliation"));
     }

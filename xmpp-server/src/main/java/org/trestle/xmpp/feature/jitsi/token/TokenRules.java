@@ -73,7 +73,10 @@ public record TokenRules(
         return claims != null && claims.isModerator() ? Affiliation.OWNER : null;
     }
 
-    /** Adds the identity and the permissions from the token; the sender's own have already been removed. */
+    /**
+     * Adds the identity and permissions elements from the token to a presence. Any such elements that the client sent
+     * have already been removed.
+     */
     @Override
     public byte[] presence(BareJid room, Jid user, byte[] content) {
         TokenClaims claims = claimsFor(room, user);
@@ -82,8 +85,8 @@ public record TokenRules(
             added.add(claims.identity());
             added.add(claims.permissions());
         } else if (user.domain().equals(installation) && access.terms(installation) != null) {
-            // Without its permissions a moderator could do everything, so an occupant keeps them if the claims are
-            // lost.
+            // The token's claims are not available, so copy the elements from the occupant's previous presence. A
+            // moderator whose presence has no permissions element would have all permissions.
             for (Occupant occupant : rooms.occupants(room)) {
                 if (occupant.jid().equals(user)) {
                     Payload before = Payload.of(occupant.presence());

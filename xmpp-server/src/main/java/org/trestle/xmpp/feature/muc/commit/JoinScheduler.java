@@ -30,7 +30,9 @@ public final class JoinScheduler {
     private static final int HUGE_PERIOD_MILLIS = 250;
     private static final int HUGE_OCCUPANTS = 200;
 
-    /** The longest delay that releasing a join may add to the queued deliveries. */
+    /**
+     * The longest time that the task which releases a join's capacity waits in the delivery queue for the next batch.
+     */
     private static final int RELEASE_MILLIS = 20;
 
     /** A join that never finishes because of an internal error must not occupy capacity forever. */

@@ -54,14 +54,16 @@ public final class RoomBacklog {
         if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
             return;
         }
-        // A sender that keeps sending despite backpressure is the first to be refused.
+        // A sender that keeps sending despite backpressure gets the lowest priority, so it is refused before other
+        // senders.
         boolean flooding = waiting > BACKPRESSURE_SENDER_BYTES && sender.priority() != Priority.RESERVED;
         if (budget.admits(weight, flooding ? Priority.UNAUTHENTICATED : sender.priority())) {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            // A client would not notice that its request to leave a room was refused, so unavailable presence may use
-            // the whole budget. Beyond that, the session is ended, which also removes it from all rooms.
+            // A client would not notice that its request to leave a room was refused, so unavailable presence may also
+            // use the part of the budget that is reserved for the highest priority. If even that is full and the sender
+            // has a large backlog, its session is ended, which removes it from all rooms.
             if (budget.admits(weight, Priority.RESERVED)
                     || waiting <= GUARANTEED_LEAVING_BYTES
                     || sender.priority() == Priority.RESERVED) {

@@ -127,8 +127,8 @@ public final class RoomCommitter {
     }
 
     /**
-     * Catches up with the log before the attempt. Another node may already have applied more, such as the creation of
-     * the room.
+     * Waits until this node has applied all committed changes, and then attempts the change. The sender may be relying
+     * on a change that so far only another node has applied, such as the creation of the room.
      */
     private void catchUp(
             Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed) {

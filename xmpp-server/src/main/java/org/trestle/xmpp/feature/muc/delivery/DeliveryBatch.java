@@ -78,7 +78,7 @@ final class DeliveryBatch implements Runnable {
                 }
             }
             if (events.size() >= RoomBatcher.FULL_BATCH_TASKS) {
-                recipient.stream().flush(); // The next recipient can then reuse the buffer.
+                recipient.stream().flush(); // Flushing now frees the output buffer for the next recipient.
             }
         }
     }
