@@ -12,11 +12,12 @@ import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.net.TurnTls;
 
 /**
- * Serves TURN clients on a shared port.
+ * Serves TURN clients on the port that TURN shares with XMPP and HTTPS.
  *
  * @param tls the same TLS context as on the relay's own ports
- * @param certified whether only the relay's certificate matches a server name and an address
- * @param taker {@link TurnService#adopt}
+ * @param certified tests whether a server name and an address match the relay's certificate and no other certificate of
+ *     the node
+ * @param taker hands a connection over to the relay; see {@link TurnService#adopt}
  */
 public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> certified, Taker taker)
         implements PortService {

@@ -42,7 +42,10 @@ final class SpaceHostHandler {
     /** A bridge that sends no heartbeat for this long loses its calls to another bridge. */
     static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long a call keeps the participants that an earlier process reported, while they rejoin. */
+    /**
+     * How long a call keeps its recorded participants when its bridge does not report it as running, such as after a
+     * restart of the bridge. This gives the participants time to rejoin.
+     */
     private static final Duration REJOIN_GRACE = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(SpaceHostHandler.class);

@@ -25,8 +25,8 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 final class RoomDelivery {
     /**
-     * The distance between the positions of two events in one log entry. All stanzas that one event sends to one
-     * recipient fit into it.
+     * Each stanza is numbered within its log entry (see {@link LogPosition}). Each event of the entry gets a range of
+     * this many numbers, which is enough for all stanzas that one event sends to one recipient.
      */
     private static final int POSITIONS_PER_EVENT = 1 << 16;
 
@@ -72,8 +72,12 @@ final class RoomDelivery {
     }
 
     /**
-     * The occupants of a room ({@code of}), and those of them that concern this node: the occupants connected to it
-     * ({@code here}), and those whose session replicas it holds ({@code replicated}).
+     * The recipients of a room's events on this node.
+     *
+     * @param of all occupants of the room
+     * @param changes the {@link Endpoints#modificationCount} at which this value was computed
+     * @param here the occupants that are connected to this node, by event loop
+     * @param replicated the occupants whose session replicas this node holds
      */
     private record Audience(
             Collection<Occupant> of, long changes, Map<EventLoop, List<Recipient>> here, List<Occupant> replicated) {}

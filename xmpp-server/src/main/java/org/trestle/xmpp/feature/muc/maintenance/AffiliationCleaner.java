@@ -20,20 +20,24 @@ import org.trestle.xmpp.jid.BareJid;
 
 /**
  * Removes the affiliations and reserved nicknames of deleted accounts and call bridges from all rooms. Bans remain, so
- * that a user cannot escape a ban by deleting and registering the account.
+ * that a user cannot escape a ban by deleting the account and registering it again.
  *
- * <p>The predicates receive bare JIDs. They are evaluated again after each row has been read, and each write is
- * conditional on that row, so a slow run cannot remove what a new holder of the name has been granted.
+ * <p>Callers pass a predicate that tests whether a bare JID has been deleted. It is evaluated again after each row has
+ * been read, and each write is conditional on that row, so a slow cleanup cannot remove what has been granted to a new
+ * account with the same name.
  */
 public record AffiliationCleaner(Tables tables, Executor executor) {
-    /** Removes everything that the names hold. A room that is left without any members becomes temporary. */
+    /**
+     * Removes the affiliations and reserved nicknames of the JIDs that {@code deleted} matches. A room that is left
+     * without any owner, administrator or member becomes temporary.
+     */
     public CompletionStage<Void> removeDeleted(Predicate<String> deleted) {
         return clean(deleted, true);
     }
 
     /**
-     * Like {@link #removeDeleted}, for deletions of unknown age. It keeps all rooms, because they may have been in use
-     * ever since.
+     * Like {@link #removeDeleted}, for accounts that were deleted at an unknown time in the past. It makes no room
+     * temporary, because the rooms may have been in use since then.
      */
     public CompletionStage<Void> removeOrphaned(Predicate<String> orphaned) {
         return clean(orphaned, false);

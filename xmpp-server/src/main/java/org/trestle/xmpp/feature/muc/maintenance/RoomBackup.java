@@ -137,7 +137,8 @@ public final class RoomBackup {
         if (current == null || !Arrays.equals(encoded, current.encode())) {
             roomWrites.add(new Change.Op(ROOMS, address, encoded, false, Change.ANY));
         }
-        // The salt identifies a room from its creation to its end. The history of another room must not be inherited.
+        // Equal salts mean that the saved room and the current one are the same room, not two successive rooms at one
+        // address. The restored room must not inherit the history of a different room.
         boolean sameRoom = current != null && current.salt().equals(target.salt());
         Map<String, Row> surplus = new TreeMap<>();
         for (Row row : details) {
@@ -191,7 +192,10 @@ public final class RoomBackup {
         return subject != null && saved.salt().equals(current.salt()) ? saved.with(subject) : saved;
     }
 
-    /** Rolls back one room of {@link Plan#occupiedRooms}, in the same log entry as the occupants whom that affects. */
+    /**
+     * Rolls back one room of {@link Plan#occupiedRooms}. The resulting changes to its occupants are committed in the
+     * same log entry.
+     */
     public CompletionStage<Void> restoreOccupied(Tables tables, String address) {
         return RoomUpdate.apply(tables, Runnable::run, address, current -> rolledBack(address, current));
     }

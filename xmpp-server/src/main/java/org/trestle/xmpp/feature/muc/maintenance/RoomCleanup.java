@@ -87,7 +87,8 @@ public final class RoomCleanup implements AutoCloseable {
                 && !went.extraXml().isEmpty()) {
             live.destroyNotice(went.extraXml());
         }
-        // The delay lets the writer delete the last event first, which usually leaves nothing to do.
+        // The node that ended the room also deletes its last event row. The delay lets that happen first, which usually
+        // leaves nothing to clean up.
         enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
     }
 

@@ -189,7 +189,11 @@ public final class RoomMemoryReclaimer {
         return changes;
     }
 
-    /** Removes a user from its rooms. If it is in none, destroys the rooms it has created in which no account is present. */
+    /**
+     * Returns the changes that remove a user from its rooms, given the rows that are charged to that user. If the user
+     * is in no room, the changes instead destroy the temporary rooms that it has created and in which no user with an
+     * account is present.
+     */
     private List<Change> evict(List<RowId> rows) {
         List<Change> leaves = new ArrayList<>();
         List<Change> destructions = new ArrayList<>();

@@ -175,8 +175,9 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     /**
-     * Removes occupants whom the room no longer admits. It checks again after a delay, because the log entry of a ban
-     * removes the occupants that its node knew about.
+     * Removes occupants whom the room no longer admits. It waits briefly and checks again first, because the log entry
+     * of a ban normally removes them itself; that entry misses only occupants that were unknown to the node which
+     * submitted it.
      */
     private void removeUnadmitted(LiveRoom live) {
         if (!unadmitted(live).isEmpty()) {

@@ -17,7 +17,10 @@ import org.trestle.xmpp.stanza.Stanza;
 public record EventOrigin(String session, String id, int number) {
     public static final EventOrigin NONE = new EventOrigin("", "", 0);
 
-    /** A longer ID is not reflected, so that an oversized ID cannot prevent an occupant from leaving. */
+    /**
+     * The maximum length of a presence ID that is reflected to its sender. A longer ID is dropped, so that it cannot
+     * prevent an occupant from leaving.
+     */
     private static final int MAX_ID_CHARS = 1024;
 
     public static EventOrigin of(Stanza presence, String session) {

@@ -22,8 +22,8 @@ public record HistoryEntry(
         boolean nonAnonymous,
         @Nullable Tombstone tombstone) {
     /**
-     * The remains of a retracted message and its log index. A tombstone has no row of its own, because a newly written
-     * row is broadcast to all occupants and sorts as the newest message.
+     * The placeholder that replaces a retracted message in the archive, with the log index of that message. A tombstone
+     * has no row of its own, because a newly written row is broadcast to all occupants and sorts as the newest message.
      */
     public record Tombstone(long version, String id, HistoryEntry remains) {}
 

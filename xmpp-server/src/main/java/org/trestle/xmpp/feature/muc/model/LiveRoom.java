@@ -66,7 +66,10 @@ public final class LiveRoom {
         expelled.remove(session);
     }
 
-    /** Forgets the expelled sessions that cannot send anything through this node. */
+    /**
+     * Forgets the expelled sessions that {@code known} does not match. The caller keeps those that are on this node or
+     * have a replica here, because no others can send stanzas through this node.
+     */
     public void retainExpelled(Predicate<String> known) {
         expelled.removeIf(known.negate());
     }
@@ -262,8 +265,9 @@ public final class LiveRoom {
     }
 
     /**
-     * Returns the history rows that the next message deletes, given the configured history length. It returns at most
-     * two, and different ones on each call, because many messages can be in flight at once.
+     * Returns the key suffixes of the old history rows to delete together with the next message, so that the history
+     * keeps its configured length. It returns at most two. Successive calls rotate through the excess rows, so that
+     * messages which are in flight at the same time do not all delete the same row.
      */
     public List<String> surplus(int addHistoryKey) {
         synchronized (historyKeys) {

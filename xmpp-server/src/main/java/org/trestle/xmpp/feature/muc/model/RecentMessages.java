@@ -58,8 +58,8 @@ final class RecentMessages {
     private final Ring numbers = new Ring();
     private final Ring hashes = new Ring();
     /**
-     * The number of further new messages during which duplicates are possible. Used only on the thread that applies the
-     * log.
+     * How many more new messages are checked for duplicates. It is set when the session moves to another node. Used
+     * only on the thread that applies the log.
      */
     private int remainingChecks;
 

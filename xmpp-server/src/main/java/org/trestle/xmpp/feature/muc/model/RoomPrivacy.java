@@ -20,8 +20,9 @@ public record RoomPrivacy(String privateMessages, List<String> broadcastRoles, L
     public static final RoomPrivacy DEFAULT = new RoomPrivacy("anyone", ROLES, List.of());
 
     /**
-     * Earlier releases stored this list as their default, which disclosed JIDs against XEP-0045 5.2.1. It is read as an empty
-     * list. An owner's choice of the same value is stored with the word repeated, which earlier releases also understand.
+     * The default of {@link #memberListReaders} in earlier releases. It disclosed JIDs in violation of XEP-0045 5.2.1,
+     * so it is read as an empty list. If an owner deliberately chooses this value, it is stored as {@code "member
+     * member"}, which differs from the old default and which earlier releases also understand.
      */
     private static final List<String> FORMER_DEFAULT = List.of("member");
 

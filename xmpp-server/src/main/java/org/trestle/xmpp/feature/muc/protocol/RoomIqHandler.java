@@ -212,8 +212,9 @@ final class RoomIqHandler {
     }
 
     /**
-     * Marks the ID of a forwarded request. The reply is addressed to a nickname, so for a secondary session of that
-     * nickname, a prefix in the ID identifies the session.
+     * Prefixes the ID of a forwarded request with a marker of the requester's session, unless that is the primary
+     * session of its nickname. The reply is addressed only to the nickname, so the marker is needed to route it to the
+     * right session.
      */
     private static Iq marked(Iq request, Occupant requester) {
         return requester.primary()

@@ -81,8 +81,7 @@ final class RoomMessageHandler {
                     change,
                     live,
                     sender,
-                    sender.version()); // Rewriting the sender's row makes this change conflict with a concurrent
-            // change of the sender.
+                    sender.version()); // Rewriting the sender's occupant row makes this change conflict with any concurrent change to that occupant.
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();

@@ -117,7 +117,8 @@ final class RoomNotices {
                         : each.jid().bare().equals(to.bare()))
                 .findFirst()
                 .map(inviter -> {
-                    // The inviter knows this JID. The occupant JID would link it to a nickname.
+                    // Name the invitee by its real JID, which the inviter already knows. Using the occupant JID would
+                    // reveal the invitee's nickname.
                     Element x = Element.of("x", MucElements.USER)
                             .child(forwarded(live, decline, from.bare()).build())
                             .build();
@@ -125,7 +126,10 @@ final class RoomNotices {
                 });
     }
 
-    /** Returns the real JID if the recipient may know it, and otherwise the occupant JID or, failing that, the room's. */
+    /**
+     * Returns the address by which the recipient may know the user: the real JID if the recipient may see it, otherwise
+     * the user's occupant JID, or the room's JID if the user is not in the room.
+     */
     private static Jid visibleAddress(LiveRoom live, Room room, Jid user, Jid recipient) {
         if (room.config().nonAnonymous() || room.affiliation(recipient).atLeast(Affiliation.ADMIN)) {
             return user.bare();

@@ -127,8 +127,8 @@ public final class RoomPresenceHandler {
             }
         }
         Occupant holder = live.byNickname(nick);
-        // A client that returns before its old session is known to have ended replaces that session. A service account
-        // replaces a session with any resource.
+        // A client that reconnects before the room has noticed the end of its old session replaces that session, which
+        // has the same full JID. For a service account, the same bare JID is enough.
         Occupant staleSession = live.sessions(nick).stream()
                 .filter(each -> each.jid().equals(from)
                         || (rules.isServiceAccount(from) && each.jid().bare().equals(from.bare())))
@@ -138,7 +138,8 @@ public final class RoomPresenceHandler {
                 holder != null && !holder.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
-        // Rewriting the room's row makes concurrent joins conflict, and the loser checks the limit again.
+        // Near the occupant limit, the room's row is rewritten so that concurrent joins conflict. The join that is
+        // retried then checks the limit again.
         boolean contended =
                 before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
         if (contended || !room.equals(before)) {

@@ -95,8 +95,8 @@ public final class RoomQuery {
     }
 
     /**
-     * Returns the history that the requester would receive by joining, oldest first. A user outside the room is refused
-     * unless its JID alone would admit it.
+     * Returns the history that the requester would receive by joining, oldest first. A user who is not in the room is
+     * refused unless it could join on the strength of its JID alone, without a password.
      */
     public List<ArchivedMessage> history() throws RoomException {
         Room existingRoom = existingRoom();

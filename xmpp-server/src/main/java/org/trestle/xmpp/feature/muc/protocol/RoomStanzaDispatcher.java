@@ -97,7 +97,7 @@ public final class RoomStanzaDispatcher {
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (!(source instanceof Endpoint sender)) {
-            return; // This error is a bounce from this server. The occupant is removed when its session ends.
+            return; // A stanza that no endpoint has sent is a bounce from this server and is ignored. The unreachable occupant is removed when its session ends.
         }
         try {
             committer.admit(stanza, sender);
@@ -186,8 +186,8 @@ public final class RoomStanzaDispatcher {
     }
 
     /**
-     * Whether a presence has waited until after the end of its session, and would now bring that session back into the room or
-     * displace the next session with the same full JID.
+     * Returns whether a queued presence must be dropped because its session has ended in the meantime. Processing it
+     * would put that session back into the room, or displace a newer session with the same full JID.
      */
     private static boolean isStale(LiveRoom live, Presence presence, Endpoint sender, boolean isUpdate) {
         return sender.isClosed()

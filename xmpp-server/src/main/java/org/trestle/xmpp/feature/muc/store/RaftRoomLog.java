@@ -62,7 +62,7 @@ public final class RaftRoomLog implements RoomLog {
     private CompletionStage<Tables.Outcome> withFollowUps(Change change, CompletionStage<Tables.Outcome> outcome) {
         for (Change.Op op : change.ops()) {
             if (!op.delete() && op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key())) {
-                // If one of these commands is lost, the next pass of RoomCleanup does the same.
+                // If one of these follow-up commands is lost, the next pass of RoomCleanup deletes or empties the row.
                 if (deletesRoom(change, RoomStore.roomOf(op.key()))) {
                     tables.commit(Change.of()
                             .delete(RoomStore.ROOMS, RoomStore.roomOf(op.key()), Change.ABSENT)

@@ -62,8 +62,9 @@ public final class RejectedMessages {
     }
 
     private boolean isCertain(LiveRoom live, Row row, GroupMessage message) {
-        // A snapshot or a backup applies many changes at once, with the occupants last. Every change of an occupant
-        // writes an event, so the occupant table shows who could send the message only if no event has followed it.
+        // When a snapshot or a backup is applied, many changes arrive at once and the occupants come last, so the
+        // in-memory view may be wrong. The occupant table is consulted instead. It reflects the time of the message
+        // only if no event has followed the message, because every change of an occupant writes an event.
         String prefix = live.address() + "/";
         Row last = tables.get(RoomStore.EVENTS, prefix + RoomStore.TRANSIENT_SUFFIX);
         return last != null
@@ -81,7 +82,7 @@ public final class RejectedMessages {
 
     private void delete() {
         List<String> some = keys.stream().limit(MAX_BATCH_ROWS).toList();
-        if (some.isEmpty()) { // Another node has already deleted them.
+        if (some.isEmpty()) { // Another node has already deleted the hidden rows.
             next(Duration.ZERO);
             return;
         }

@@ -121,7 +121,8 @@ public final class RoomCostModel {
         Jid jid = creator == null ? null : Jid.parse(creator);
         Payer payer = jid == null ? new Payer(address, RoomPool.ANONYMOUS) : ofUser(address, jid);
         boolean persistent = room != null && room.config().persistent();
-        // A persistent room without a creator is kept for the accounts that are affiliated with it.
+        // A persistent room that has no creator, or an anonymous one, is charged to itself in the pool of accounts,
+        // because it is kept for the accounts that are affiliated with it.
         return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomPool.ACCOUNTS) : payer;
     }
 

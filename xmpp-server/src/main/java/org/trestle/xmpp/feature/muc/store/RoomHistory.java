@@ -103,7 +103,10 @@ public final class RoomHistory {
         return all;
     }
 
-    /** Returns those of the most recent messages that the reader would receive if they were sent now. */
+    /**
+     * Returns the most recent messages, up to the room's history length, without those whose senders the room's rules
+     * currently hide from the reader.
+     */
     private List<Entry> visibleTo(LiveRoom live, Jid reader) {
         Room room = live.room();
         RoomRules rules = store.rules(live);
@@ -119,7 +122,7 @@ public final class RoomHistory {
             return true;
         }
         Jid sender =
-                stored.sender().isEmpty() ? room : Jid.of(stored.sender()); // An unknown sender counts as unprivileged.
+                stored.sender().isEmpty() ? room : Jid.of(stored.sender()); // If the sender's JID was not stored, the room's JID is used, to which the rules grant no privileges.
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
 

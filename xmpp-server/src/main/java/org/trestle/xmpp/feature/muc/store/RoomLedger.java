@@ -130,7 +130,10 @@ public final class RoomLedger {
         return costModel.ofRoom(address, store.room(address));
     }
 
-    /** Reads the row as it is now, so notifications and the initial scan may overlap in any order. */
+    /**
+     * Updates the charge of one row. The row is read from the table again, so change notifications and the initial scan
+     * may overlap in any order.
+     */
     private void update(String address, Entry entry, RowId id) {
         Row row = tables.get(id.table(), id.key());
         Charge now = row == null ? null : price(address, entry, row);
@@ -172,7 +175,7 @@ public final class RoomLedger {
                 ? null
                 : entry.rows.get(new RowId(RoomStore.OCCUPANTS, address + "/" + occupant.keySuffix()));
         if (occupantCharge != null) {
-            return occupantCharge.payer(); // This is the usual case, and it avoids parsing a JID for each message.
+            return occupantCharge.payer(); // The sender is usually still an occupant, so this avoids parsing a JID for each message.
         }
         Jid sender = stored.sender().isEmpty() ? null : Jid.parse(stored.sender());
         return sender == null ? entry.payer : costModel.ofUser(address, sender);

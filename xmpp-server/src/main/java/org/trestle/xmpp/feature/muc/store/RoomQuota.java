@@ -64,7 +64,10 @@ public final class RoomQuota {
     /** The joins that this node has submitted but not yet applied, by room. Guarded by the ledger's lock. */
     private final Map<String, Integer> pendingJoins = new HashMap<>();
 
-    /** Whether the cluster has feature level 5. It is cached because every message needs it. */
+    /**
+     * Whether the cluster has reached the feature level {@link Cluster#RESOURCE_LIMITS}. It is cached because it is
+     * read for every message.
+     */
     private volatile boolean ownShare;
 
     private volatile Consumer<RoomPool> pressure = pool -> {};
@@ -128,7 +131,7 @@ public final class RoomQuota {
         Objects.requireNonNull(refusals.get(pool)).increment();
     }
 
-    /** Refuses, and raises the alarm of the user's pool, if {@code exceeded}. */
+    /** If {@code exceeded} is true, refuses the request and raises the alarm of the user's memory pool. */
     void refuseIf(boolean exceeded, LiveRoom live, Jid user, String reason) throws RoomException {
         if (exceeded) {
             throw refusal(costModel.ofUser(live.address().toString(), user).pool(), reason);

@@ -43,7 +43,10 @@ public final class RoomRemoval {
         return notice.build();
     }
 
-    /** Returns the history and the {@link RoomStore#TABLE_PREFIX} of a room. */
+    /**
+     * Returns the history rows of a room, and its rows in the tables whose names start with
+     * {@link RoomStore#TABLE_PREFIX}.
+     */
     public static List<Row> dependentRows(Tables tables, String room) {
         List<Row> rows = new ArrayList<>(tables.rows(RoomStore.EVENTS, room + "/"));
         rows.removeIf(row -> RoomStore.isTransient(row.key()));
@@ -65,7 +68,7 @@ public final class RoomRemoval {
         return rows;
     }
 
-    /** Deletes the first rows, as many as one batch takes, and returns their number. */
+    /** Adds the deletion of as many rows from the start of the list as fit into one batch, and returns their number. */
     public static int deleteRows(Change.Builder change, List<Row> rows) {
         int bytes = 0;
         int count = 0;
@@ -77,7 +80,10 @@ public final class RoomRemoval {
         return count;
     }
 
-    /** Removes the first occupants, as many as one batch takes. Each is sent its own presence with {@code notice}. */
+    /**
+     * Adds the removal of as many occupants from the start of the collection as fit into one batch. Each of them
+     * receives only its own unavailable presence, which contains {@code notice}.
+     */
     public static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
         List<RoomEvent> events = new ArrayList<>();
         int bytes = 0;

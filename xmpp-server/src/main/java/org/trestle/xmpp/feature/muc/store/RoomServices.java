@@ -99,7 +99,7 @@ public final class RoomServices {
         return tables.commit(put(Change.of(), domain, on).build());
     }
 
-    /** Adds the same setting to a change. A null value restores the default. */
+    /** Adds a write to {@code change} that enables or disables rooms on a domain. A null value restores the default. */
     public static Change.Builder put(Change.Builder change, String domain, @Nullable Boolean on) {
         return on == null
                 ? change.delete(TABLE, domain)

@@ -294,7 +294,10 @@ public final class RoomStore {
         RoomRemoval.deleteRows(change, RoomRemoval.dependentRows(tables, address));
     }
 
-    /** Writes {@code more} for a new room, and deletes what remains of the previous room at its address. */
+    /**
+     * Adds the writes in {@code more}, which belong to a new room, to the change, and deletes the rows that remain of
+     * the previous room at the same address.
+     */
     public void create(Change.Builder change, LiveRoom live, Change more) throws RoomException {
         List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
         remains.removeIf(row -> more.ops().stream()
@@ -326,7 +329,10 @@ public final class RoomStore {
         change.put(EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new EventRow(events, origin).encode());
     }
 
-    /** Sends a message and adds it to the history in place of the oldest one, if there is memory for it. */
+    /**
+     * Sends a message. If there is memory for it, the message is also added to the history, where it replaces the
+     * oldest message once the history is full.
+     */
     public void publishMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
         Room room = live.room();
         byte[] row = entry.encode(origin);
