@@ -15,7 +15,7 @@ import org.trestle.turn.net.TurnTls;
  * Serves TURN clients on the port that TURN shares with XMPP and HTTPS.
  *
  * @param tls the same TLS context as on the relay's own ports
- * @param certified tests whether a server name and an address match the relay's certificate and no other certificate of
+ * @param certified tests whether a server name and an address match the relay's certificate and no XMPP certificate of
  *     the node
  * @param taker hands a connection over to the relay; see {@link TurnService#adopt}
  */

@@ -68,8 +68,10 @@ final class IqDispatcher {
             if (requester instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
+            // The sender is still resumed after this pause: a response from another thread does so in a later task of
+            // this loop.
             requester.pauseReading(
-                    answered); // The sender is still resumed after this pause: a response from another thread does so in a later task of this loop.
+                    answered);
         }
     }
 

@@ -66,7 +66,8 @@ final class TicketRequestHandler implements IqHandler {
             return;
         }
         if (ticket != null) {
-            attempt.cancelled(); // A renewal does not count against the rate limit, because a ticket's signature cannot be guessed.
+            // A renewal does not count against the rate limit, because a ticket's signature cannot be guessed.
+            attempt.cancelled();
             admission.renew(ticket, account).thenAccept(result -> answer(request, result));
             return;
         }

@@ -78,7 +78,8 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         if (at.equals(rooms)) {
             return true;
         }
-        int label = rooms.length() - domain.length(); // The variable "label" is the length of the first label of the room domain, including its dot.
+        // The variable "label" is the length of the first label of the room domain, including its dot.
+        int label = rooms.length() - domain.length();
         return at.length() > rooms.length() + 1
                 && at.endsWith("." + domain)
                 && at.startsWith(rooms.substring(0, label))

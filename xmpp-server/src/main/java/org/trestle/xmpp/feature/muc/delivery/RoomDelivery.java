@@ -25,7 +25,7 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 final class RoomDelivery {
     /**
-     * Each stanza is numbered within its log entry (see {@link LogPosition}). Each event of the entry gets a range of
+     * Each stanza is numbered within its log entry (see {@code LogPosition}). Each event of the entry gets a range of
      * this many numbers, which is enough for all stanzas that one event sends to one recipient.
      */
     private static final int POSITIONS_PER_EVENT = 1 << 16;

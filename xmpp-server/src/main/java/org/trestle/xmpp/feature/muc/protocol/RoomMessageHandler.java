@@ -77,11 +77,13 @@ final class RoomMessageHandler {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             store.limits().checkSubject(live, sender.jid(), content);
+            // Rewriting the sender's occupant row makes this change conflict with any concurrent change to that
+            // occupant.
             store.put(
                     change,
                     live,
                     sender,
-                    sender.version()); // Rewriting the sender's occupant row makes this change conflict with any concurrent change to that occupant.
+                    sender.version());
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();

@@ -128,7 +128,9 @@ final class RoomOwnerHandler {
                             notifications.forEach(each -> events.add(RoomEvent.notification(now, occupant, each))));
         }
         adminHandler.apply(change, live, before, now, events);
-        if (!events.isEmpty() || !now.privacy().equals(before.privacy())) { // A change of the privacy settings is published even without events, because it may make occupants visible or hidden.
+        // A change of the privacy settings is published even without events, because it may make occupants visible or
+        // hidden.
+        if (!events.isEmpty() || !now.privacy().equals(before.privacy())) {
             store.publish(change, live, events);
         }
         return change.build();

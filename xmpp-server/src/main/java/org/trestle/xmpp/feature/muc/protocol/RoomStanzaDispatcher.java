@@ -97,7 +97,9 @@ public final class RoomStanzaDispatcher {
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (!(source instanceof Endpoint sender)) {
-            return; // A stanza that no endpoint has sent is a bounce from this server and is ignored. The unreachable occupant is removed when its session ends.
+            // A stanza that no endpoint has sent is a bounce from this server and is ignored. The unreachable occupant
+            // is removed when its session ends.
+            return;
         }
         try {
             committer.admit(stanza, sender);

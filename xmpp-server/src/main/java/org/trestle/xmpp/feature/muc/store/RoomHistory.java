@@ -121,8 +121,9 @@ public final class RoomHistory {
         if (rules.equals(RoomRules.DEFAULT) || stored.message().nick().isEmpty()) {
             return true;
         }
+        // If the sender's JID was not stored, the room's JID is used, to which the rules grant no privileges.
         Jid sender =
-                stored.sender().isEmpty() ? room : Jid.of(stored.sender()); // If the sender's JID was not stored, the room's JID is used, to which the rules grant no privileges.
+                stored.sender().isEmpty() ? room : Jid.of(stored.sender());
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
 

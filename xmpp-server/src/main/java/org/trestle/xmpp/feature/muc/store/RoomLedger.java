@@ -175,7 +175,8 @@ public final class RoomLedger {
                 ? null
                 : entry.rows.get(new RowId(RoomStore.OCCUPANTS, address + "/" + occupant.keySuffix()));
         if (occupantCharge != null) {
-            return occupantCharge.payer(); // The sender is usually still an occupant, so this avoids parsing a JID for each message.
+            // The sender is usually still an occupant, so this avoids parsing a JID for each message.
+            return occupantCharge.payer();
         }
         Jid sender = stored.sender().isEmpty() ? null : Jid.parse(stored.sender());
         return sender == null ? entry.payer : costModel.ofUser(address, sender);
