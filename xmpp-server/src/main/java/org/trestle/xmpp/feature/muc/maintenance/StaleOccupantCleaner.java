@@ -30,8 +30,9 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Removes occupants whose sessions ended without leaving the room. The node that had the session removes them. If that
- * node is lost, the first of the other nodes does; a second attempt has no effect.
+ * Removes occupants whose sessions ended without leaving the room. The node that had the session removes them
+ * immediately. In case that node has failed, every other node also tries after a random delay; only the first attempt
+ * has an effect.
  *
  * <p>It also removes occupants who joined through one node while they were being banned through another.
  */
