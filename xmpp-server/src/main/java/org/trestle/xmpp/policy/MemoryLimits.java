@@ -20,6 +20,9 @@ public record MemoryLimits(long sessions, long output, long replicas, long routi
             NodeMemory.heapPercent(3),
             NodeMemory.heapPercent(3));
 
-    /** A queue of at most this size is normal for a healthy peer, and is admitted to the reserved part of a budget. */
+    /**
+     * The largest queue that is considered normal for a healthy peer. Part of each memory budget is reserved for
+     * high-priority use, and a queue of at most this size may use that part.
+     */
     public static final int SMALL_BACKLOG_BYTES = 64 * 1024;
 }

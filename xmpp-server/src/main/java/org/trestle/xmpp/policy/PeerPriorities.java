@@ -50,8 +50,9 @@ public final class PeerPriorities {
     }
 
     /**
-     * Returns the priority of a stanza that is routed without a source, or null if it is the server's own. A user's message is routed
-     * in this way when a room passes it on, or when its first recipient has gone.
+     * Returns the priority of a stanza whose sending endpoint is unknown, or null if the stanza counts as the server's
+     * own. A user's message is routed without its endpoint when a room forwards it, or when it is rerouted because its
+     * first recipient has gone.
      */
     public @Nullable Priority ofUnknownSender(Stanza stanza) {
         Jid from = stanza.from();

@@ -42,7 +42,11 @@ public final class ReservedAddresses implements Predicate<InetAddress>, AutoClos
         tables.rows(TABLE).forEach(row -> byAccount.putIfAbsent(row.key(), addresses(row)));
     }
 
-    /** Adds an address of an account, unless it is known. If two nodes do so at once, one address is added at the next login. */
+    /**
+     * Records an address from which the account has logged in, unless it is already recorded. If two nodes record
+     * addresses for one account concurrently, one write loses, and its address is recorded at the next login from
+     * there.
+     */
     public static CompletionStage<?> record(Tables tables, BareJid account, InetAddress peer) {
         Row row = tables.get(TABLE, account.toString());
         List<String> addresses = new ArrayList<>(addresses(row));

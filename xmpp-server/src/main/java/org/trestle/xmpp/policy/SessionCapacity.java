@@ -11,8 +11,8 @@ import org.trestle.cluster.budget.NodeMemory;
  */
 public record SessionCapacity(int sessions, int anonymousPerAddress, int concurrentClaims) {
     /**
-     * The heap that one resumable session with TLS occupies (8 KiB as measured), plus the part of its queue that no
-     * other budget counts.
+     * The heap that one resumable session with TLS occupies (8 KiB as measured), plus an allowance for the queued
+     * stanzas that are not charged to any memory budget.
      */
     private static final int HEAP_BYTES_PER_SESSION = 10 << 10;
 
@@ -30,7 +30,10 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
         }
     }
 
-    /** Derives the capacity from the memory of this JVM. One address never gets more than a quarter of it. */
+    /**
+     * Derives the session capacity from the memory of this JVM. {@code anonymousPerAddress} is capped at a quarter of
+     * that capacity.
+     */
     public static SessionCapacity ofThisNode(int anonymousPerAddress) {
         long heap = NodeMemory.heapPercent(22) + Math.max(0, NodeMemory.heapPercent(100) - LARGE_HEAP_BYTES) / 8;
         int sessions =

@@ -16,8 +16,8 @@ import org.trestle.xmpp.sm.UnacknowledgedQueue;
  */
 record EarlyStanza(UnacknowledgedQueue.SentStanza sent, String sender, int sequenceNumber) {
     /**
-     * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. Earlier
-     * ones may have arrived late because the previous node forwarded them.
+     * Returns the stanzas in arrival order, except that each sender's stanzas are sorted by sequence number. A stanza
+     * can arrive after a later one from the same sender if the session's previous node had to forward it.
      */
     static List<EarlyStanza> inOrder(List<EarlyStanza> arrived) {
         Map<String, Queue<EarlyStanza>> bySender = new HashMap<>();

@@ -72,17 +72,23 @@ public final class FailoverCoordinator implements Directory.Listener {
         this.subscriptions = List.of(cluster.directory().listen(this), cluster.onServing(this::onServingChanged));
     }
 
-    /** Returns the part that resumes sessions of other nodes for clients that connect to this one. */
+    /** Returns the service that resumes sessions of other nodes for clients that connect to this node. */
     public RemoteResumption remoteResumption() {
         return migration;
     }
 
-    /** Creates the part that moves detached sessions off a draining node. {@code loops} chooses the event loop of an adopted session. */
+    /**
+     * Creates the {@link SessionHandover} that moves detached sessions off a draining node. {@code loops} chooses the
+     * event loop of an adopted session.
+     */
     public SessionHandover newHandover(Supplier<? extends EventExecutor> loops) {
         return new SessionHandover(cluster, sessions, migration, replicator, loops);
     }
 
-    /** Starts or suspends this node's work. Suspended sessions continue from the state that the standby had received. */
+    /**
+     * Starts replication and takeovers when this node starts serving, and suspends its sessions when it stops serving.
+     * Suspended sessions continue from the state that the standby had received.
+     */
     private void onServingChanged(boolean serving) {
         if (serving) {
             hasServed = true;
@@ -116,8 +122,7 @@ public final class FailoverCoordinator implements Directory.Listener {
         boolean isAssignedHere = after.node().equals(cluster.self());
         if (wasHere && endpoints.get(before.session()) instanceof ClientSession session) {
             session.suspend();
-            session.dropConnection(); // A stream error would make the client forget its resumption ID.
-            // A node that has recovered from fencing keeps the session as its own replica.
+            session.dropConnection(); // The connection is dropped without a stream error, which would make the client forget its resumption ID. If this node has recovered from fencing and the session is assigned to it again, the local session is kept and takes the place of a replica.
             if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
                 session.onLoop(session::closeAfterMigration);
             }

@@ -26,14 +26,17 @@ final class HandoverCache {
     private final Map<String, Integer> fetchedOldestFirst = new LinkedHashMap<>();
     private long fetchedBytes;
 
-    /** Creates the cache. {@code maxFetchedBytes} limits the state that is kept only in case a request is repeated. */
+    /**
+     * Creates the cache. State that has already been fetched is kept in case the request is repeated, and
+     * {@code maxFetchedBytes} limits the total size of such state.
+     */
     HandoverCache(Timers timers, Duration lifetime, long maxFetchedBytes) {
         this.timers = timers;
         this.lifetime = lifetime;
         this.maxFetchedBytes = maxFetchedBytes;
     }
 
-    /** Returns the future that the state of this move completes. */
+    /** Returns the future that is completed with the encoded session state for this move. */
     CompletableFuture<byte[]> state(String move) {
         synchronized (lock) {
             return entries.computeIfAbsent(
@@ -43,7 +46,10 @@ final class HandoverCache {
         }
     }
 
-    /** Answers a request. Unless it is {@code repeatable}, the state is forgotten afterwards. */
+    /**
+     * Returns the encoded session state for a move to the node that requests it. Unless {@code repeatable} is set, the
+     * state is then removed from the cache.
+     */
     CompletionStage<byte[]> fetch(String move, boolean repeatable) {
         return state(move).whenComplete((bytes, failure) -> {
             if (!repeatable) {

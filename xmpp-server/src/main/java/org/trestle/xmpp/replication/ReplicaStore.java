@@ -129,7 +129,11 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
     }
 
-    /** Ends a session whose only copy was this replica. For any other session, a new replica is requested later. */
+    /**
+     * Handles a replica that this node has discarded. If the session's own node was lost and the session is waiting for
+     * takeover here, no other copy exists, so the session is ended and its unacknowledged stanzas are rerouted.
+     * Otherwise a new replica is requested later.
+     */
     private void onDiscarded(String session, SessionReplica replica) {
         Binding binding = binding(replica, session);
         if (binding == null) {
@@ -165,8 +169,8 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the ID by which both nodes refer to the move that the log is applying now. Earlier releases identify a
-     * move by the session alone.
+     * Returns the ID by which a session's previous and new node refer to the move in the log entry that is being
+     * applied. At the feature levels of earlier releases, a move is identified by the session ID alone.
      */
     String moveId(String session) {
         return cluster.level() >= Cluster.LEVEL_DURABLE_STANDBY
@@ -175,8 +179,8 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the encoded state of a session that moves away from here. If the move ID is not unique, the state can be
-     * fetched only once.
+     * Returns the encoded state of a session that is moving away from this node. If the move ID is only the session ID,
+     * and so may be reused by a later move, the state can be fetched only once.
      */
     CompletionStage<byte[]> handoverState(String moveId) {
         return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
@@ -218,7 +222,8 @@ final class ReplicaStore implements Endpoints.Replicas {
         String moveId = moveId(session);
         NodeId source = sources.get(session);
         int committed = endpoints.lastCommitted(session);
-        // A session that waits on its own node, which has recovered from fencing, is handed over like a connected one.
+        // If this node was fenced, has recovered, and still holds the session that awaits takeover, the state comes
+        // from the local session, as it does for a connected session.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
             endpoints.inLogOrder(local, () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
@@ -252,7 +257,10 @@ final class ReplicaStore implements Endpoints.Replicas {
         completeHandover(moveId, replica, committed);
     }
 
-    /** Drops the replica of an ended session, and reroutes its queue if no other node had the session. */
+    /**
+     * Drops the replica of an ended session. If the session was waiting for takeover by this node, also reroutes its
+     * unacknowledged stanzas.
+     */
     void unbound(Binding binding) {
         SessionReplica replica = replicas.remove(binding.session());
         if (replica != null && binding.waiting() && binding.node().equals(cluster.self())) {

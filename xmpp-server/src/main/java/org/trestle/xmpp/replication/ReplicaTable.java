@@ -46,8 +46,8 @@ final class ReplicaTable {
     }
 
     /**
-     * The order of eviction. Large replicas are evicted before small ones, which include the participants of calls. The
-     * replicas of Jitsi services are evicted last.
+     * The order of eviction. Large replicas are evicted before small ones, which spares the sessions of call
+     * participants, whose replicas are small. The replicas of Jitsi services are evicted last.
      */
     private static final Comparator<Candidate> EVICTION_ORDER = Comparator.comparing(
                     (Candidate each) -> each.entry().priority == Priority.RESERVED)

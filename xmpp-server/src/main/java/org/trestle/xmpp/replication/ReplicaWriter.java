@@ -39,7 +39,10 @@ final class ReplicaWriter implements StreamReplication {
         PAUSED
     }
 
-    /** A stanza that exists only on this node until the standby acknowledges it, because its sender cannot resend it. */
+    /**
+     * A stanza that its sender cannot resend, so that this node holds the only copy until the standby has acknowledged
+     * it.
+     */
     private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
 
     private final ResumableStream stream;

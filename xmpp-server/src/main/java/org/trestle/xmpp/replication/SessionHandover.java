@@ -33,11 +33,13 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /**
- * Moves detached sessions off a node that is draining or stopping, and adopts those of other such nodes. The draining node
- * asks a peer, which moves the session exactly as it would for a resuming client. Thread-safe.
+ * Moves detached sessions off this node while it is draining or stopping, and adopts the detached sessions of other
+ * nodes that are doing so. The draining node asks a peer, which moves the session exactly as it would for a resuming
+ * client. Thread-safe.
  *
- * <p>A client may resume at a third node at the same moment. Only the conditional move of feature level 5 decides that race,
- * so below that level detached sessions stay where they are, and the standby takes them over when this node stops.
+ * <p>A client may resume at a third node at the same moment. Resolving that race requires a conditional move in the
+ * directory, which is available from feature level 5. Below that level, detached sessions stay where they are, and the
+ * standby takes them over when this node stops.
  */
 public final class SessionHandover {
     private static final Logger LOG = LoggerFactory.getLogger(SessionHandover.class);
@@ -110,7 +112,10 @@ public final class SessionHandover {
                 .thenApply(result -> result instanceof ResumeResult.Resumed ? ADOPTED : SKIPPED);
     }
 
-    /** Starts or ends the handover of this node's sessions. While it is on, this node adopts none. Calls must not overlap. */
+    /**
+     * Starts or ends the handover of this node's sessions. During the handover, this node adopts no sessions from other
+     * nodes. Calls must not overlap.
+     */
     public void enable(boolean on) {
         Subscription before = subscription;
         if (on && before == null) {
@@ -149,9 +154,10 @@ public final class SessionHandover {
     }
 
     /**
-     * Asks a peer to adopt a detached session, unless too many requests are in flight. The caller retries while it is here.
+     * Asks a peer to adopt a detached session, unless too many requests are in flight. The caller retries for as long
+     * as the session remains on this node.
      *
-     * @param overdue whether to stop waiting for the client's last stanzas to reach their receivers
+     * @param overdue whether to stop waiting for the client's last stanzas to reach their recipients
      */
     public void offer(ClientSession session, boolean overdue) {
         if (inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(session.id())) {

@@ -44,8 +44,8 @@ final class SessionMigration implements RemoteResumption {
     private static final Duration QUERY_INTERVAL = Duration.ofMillis(250);
 
     /**
-     * A previous node that is still running forwards the stanzas sent to it before the move was known. The restore
-     * waits this long for them, so that they can be put in order.
+     * If the session's previous node is still running, it forwards the stanzas that other nodes sent to it before they
+     * learned of the move. Restoring the session is delayed this long, so that those stanzas can be put in order.
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
@@ -151,7 +151,7 @@ final class SessionMigration implements RemoteResumption {
         restore.run();
         if (session.isSuperseded()) {
             session.dropConnection();
-            // The node was fenced meanwhile. It keeps the session for the next attempt.
+            // This node was fenced during the move. It keeps the session for the client's next attempt.
             return new ResumeResult.NotNow();
         }
         sessions.context().meters().resumed();
@@ -180,8 +180,9 @@ final class SessionMigration implements RemoteResumption {
     }
 
     /**
-     * Waits until the session can be taken, because its node was lost or has confirmed that it can hand it over. The result
-     * is its location at that moment, or empty if it has ended. Fails if its node does not answer in time.
+     * Waits until the session can be moved to this node, because its current node was lost or has confirmed that it can
+     * hand the session over. The result is the session's directory entry at that moment, or empty if the session has
+     * ended. Fails if the current node does not answer in time.
      */
     private CompletionStage<Optional<Binding>> locate(Binding knownBinding, long deadlineNanos) {
         CompletableFuture<Optional<Binding>> location = new CompletableFuture<>();
@@ -239,7 +240,8 @@ final class SessionMigration implements RemoteResumption {
      */
     void movedHere(Binding before, Binding after, boolean isReplay) {
         if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
-            // The move has committed after its timeout, possibly while this node is fenced. The client will retry.
+            // The log entry of the move was committed after this node's request had timed out, possibly while this node
+            // is fenced. The session is restored as detached, and the client will retry its resumption.
             migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
         IncomingSession now = incoming.get(after.session());

@@ -241,7 +241,10 @@ final class SessionReplica {
         StanzaCodec.number(out, fromLog.isEmpty() ? indexInEntry : fromLog.getLast().indexInEntry);
     }
 
-    /** Records the sequence number of a room message of the client that is in the log; 0 stands for none. */
+    /**
+     * Records that the client's room message with this sequence number has been committed to the log. Only the latest
+     * number is kept, and 0 is ignored.
+     */
     void committed(int number) {
         if (number != 0 && (committed == 0 || number - committed > 0)) {
             committed = number;

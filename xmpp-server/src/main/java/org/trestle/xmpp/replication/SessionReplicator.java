@@ -43,12 +43,18 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
     private static final String HOSTS_SUBJECT = "session-has";
     private static final int MAX_FETCH_ATTEMPTS = 4;
 
-    /** A full replication waits for the standby's acknowledgement after this many bytes, so that it fits into the bus. */
+    /**
+     * While all sessions are being replicated, the sender waits for the standby's acknowledgement after this many
+     * bytes, so that the snapshots do not overflow the queue of the node bus.
+     */
     private static final int FULL_REPLICATION_BATCH_BYTES = 1024 * 1024;
 
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The standby counts as silent after this time. Idle members exchange heartbeats more often than that. */
+    /**
+     * The standby counts as unresponsive if nothing has been received from it for this long. Idle members exchange
+     * heartbeats more often than that.
+     */
     private static final Duration SILENCE_THRESHOLD = Duration.ofMillis(550);
 
     private final Cluster cluster;
@@ -330,7 +336,10 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         return answer.thenApply(bytes -> SessionReplica.readHandover(Unpooled.wrappedBuffer(bytes)));
     }
 
-    /** Retries while the quorum is lost, for as long as the other node keeps the only replica. */
+    /**
+     * Fetches the state for a move. While this node has no valid lease, a failed fetch is retried until
+     * {@link ReplicaStore#HANDOVER_RETENTION} has passed, because the other node keeps the only replica for that long.
+     */
     private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
         return attempt(node, move, MAX_FETCH_ATTEMPTS).exceptionallyCompose(failed -> {
             if (closed

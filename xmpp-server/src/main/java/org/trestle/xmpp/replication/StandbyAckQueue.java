@@ -18,8 +18,8 @@ final class StandbyAckQueue {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * How many checks may pass without an acknowledgement while the standby is otherwise responsive. This is longer
-     * than the replacement of a stuck link takes.
+     * The number of periodic checks that may pass without an acknowledgement while the standby is otherwise responsive.
+     * Together they last longer than the transport needs to replace a stuck link.
      */
     private static final int MAX_CHECKS_WITHOUT_ACK = 25;
 

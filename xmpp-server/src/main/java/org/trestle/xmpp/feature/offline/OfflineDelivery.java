@@ -50,8 +50,9 @@ final class OfflineDelivery implements Directory.Listener {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The shorter interval for a session with stream management (XEP-0198), which is asked for an acknowledgement every
-     * second. If its node failed before the check, the next session would receive all messages again.
+     * The check interval for a session with stream management (XEP-0198), whose client is asked for an acknowledgement
+     * every second. The interval is short because acknowledged messages are deleted only at the next check. If the node
+     * fails before then, the account's next session receives them again.
      */
     private static final Duration MANAGED_CHECK_INTERVAL = Duration.ofMillis(1200);
 
@@ -76,7 +77,10 @@ final class OfflineDelivery implements Directory.Listener {
         /** The keys of the messages that were sent but not confirmed. Any thread may read this field. */
         volatile Set<String> sent = Set.of();
 
-        /** When the last of them was sent, and how many stanzas the session had been sent by then. */
+        /**
+         * The time at which the last offline message was sent. {@code count} is the number of stanzas that had been
+         * sent to the session by then.
+         */
         long since;
 
         int count;
@@ -165,7 +169,8 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Returns whether no other session could receive the messages, in which case sending need not wait for the claim.
+     * Returns whether exactly one session of the account can receive offline messages. That session need not wait for
+     * its claim to be committed before it is sent the messages.
      */
     private boolean isAlone(String account) {
         return directory.bindings(account).stream()
@@ -279,8 +284,8 @@ final class OfflineDelivery implements Directory.Listener {
         if (kept == null || route.applyFilters(kept.message(), null) != null) {
             return true;
         }
-        // Deliver it as a copy, so that it is not rerouted if the session ends. It stays in the store until it is
-        // confirmed.
+        // The message is flagged as a copy, because copies are not rerouted when a session ends. The message stays in
+        // the store until the client has confirmed it.
         boolean taken =
                 session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
         if (taken) {

@@ -131,8 +131,9 @@ public final class OfflineFeature implements Feature {
     }
 
     /**
-     * Returns whether the sender is an anonymous user, a guest, or an occupant of a room, who may be either. A room itself
-     * is trusted, because it marks what it sends on behalf of such users as not to be stored.
+     * Returns whether the sender is an anonymous user or a guest. Every room occupant counts as one, because the
+     * occupant's address does not show the kind of account. A room's own address does not, because the room marks the
+     * messages that it sends on behalf of such users as not to be stored.
      */
     private static boolean isRestricted(FeatureServices site, Message message) {
         Jid from = message.from();
@@ -142,8 +143,9 @@ public final class OfflineFeature implements Feature {
     }
 
     /**
-     * Returns whether an error could still reach the sender. If not, this node is responsible for the message and must
-     * retry; the node may be stopping or have lost its quorum.
+     * Returns whether an error could still reach the sender. That may be impossible because the sender has
+     * disconnected, or because this node is stopping or has lost its quorum. This node then remains responsible for the
+     * message and must retry storing it.
      */
     private boolean canBounce(@Nullable StanzaSource sender, FeatureContext context) {
         return sender instanceof Endpoint endpoint

@@ -35,7 +35,10 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         this(message, since, dated, false);
     }
 
-    /** Reads only the flags of an encoded message, which follow the version of the format. */
+    /**
+     * Returns whether an encoded message has the {@link #RESTRICTED} flag, without decoding the message. The flags are
+     * in the second byte, after the format version.
+     */
     static boolean isRestricted(byte[] value) {
         return value.length > 1 && (value[1] & RESTRICTED) != 0;
     }

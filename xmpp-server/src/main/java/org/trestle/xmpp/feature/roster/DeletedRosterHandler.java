@@ -14,9 +14,9 @@ import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Cancels the subscriptions between a deleted account and its local contacts. The account's roster is deleted in the
- * same command as the account. The leader cancels them immediately, and the other nodes shortly afterwards in case the
- * leader failed. Each step is conditional, so repeating it has no effect.
+ * Cancels the subscriptions between a deleted account and its local contacts. The account's own roster is deleted in
+ * the same command as the account. The leader then updates the contacts' rosters immediately, and the other nodes do so
+ * shortly afterwards in case the leader has failed. Each update is conditional, so repeating it has no effect.
  */
 final class DeletedRosterHandler {
     /** How long the followers wait for the leader to cancel the subscriptions. */

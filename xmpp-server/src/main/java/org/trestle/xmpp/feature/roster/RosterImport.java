@@ -19,7 +19,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 public final class RosterImport {
     private final RosterStore rosters;
 
-    /** Clients are notified of imported changes as of any other, but the changes are not counted in the metrics. */
+    /**
+     * Creates an importer. Clients are notified of imported roster changes in the usual way, but the changes are not
+     * counted in the metrics.
+     */
     public RosterImport(Tables tables) {
         rosters = new RosterStore(tables, RosterLimits.DEFAULT, new RosterMeters(new SimpleMeterRegistry()));
     }

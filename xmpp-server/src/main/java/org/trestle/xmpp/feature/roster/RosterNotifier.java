@@ -70,7 +70,10 @@ final class RosterNotifier {
         }
     }
 
-    /** If the roster changed while the session was moving between nodes, pushes every item to its client. */
+    /**
+     * Pushes every roster item to the session's client if the roster changed while the session was moving between
+     * nodes.
+     */
     void returned(ClientSession session) {
         RosterStore.VersionedRoster now = rosters.of(session.address().bareJid());
         if (RosterVersions.isInterested(session) && RosterVersions.advance(session, now.version())) {

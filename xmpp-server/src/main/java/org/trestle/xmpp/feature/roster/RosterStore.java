@@ -31,7 +31,10 @@ final class RosterStore {
     /** The maximum number of attempts for a change. */
     static final int MAX_ATTEMPTS = 50;
 
-    /** Computes an update from two rosters, which have no notices. */
+    /**
+     * Computes an update from the rosters of the acting account and of its contact. Both rosters are passed without the
+     * notices of earlier changes.
+     */
     @FunctionalInterface
     interface Plan {
         RosterUpdate draft(Roster acting, Roster other);

@@ -28,8 +28,10 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
     /**
      * Cancels all subscriptions with the deleted accounts and call bridges.
      *
-     * @param names each JID that {@code deleted} accepts contains one of these
-     * @param deleted receives bare JIDs; it is evaluated again after each row has been read
+     * @param names strings that are used to skip unaffected rows; every JID that {@code deleted} matches must contain
+     *     one of them
+     * @param deleted tests whether a bare JID belongs to a deleted account or call bridge; it is evaluated again each
+     *     time a row is read
      */
     public CompletionStage<Void> removeDeleted(Collection<String> names, Predicate<String> deleted) {
         List<String> encoded = names.stream()

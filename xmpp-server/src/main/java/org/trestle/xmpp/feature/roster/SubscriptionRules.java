@@ -180,7 +180,10 @@ final class SubscriptionRules implements PresenceRules {
         return new RosterUpdate(own, received.roster(), type == Presence.Type.SUBSCRIBED, List.of(), null);
     }
 
-    /** Returns whether the account exists. The sender must not be able to tell (RFC 6121 8.5.1). */
+    /**
+     * Returns whether the account exists. Callers must not reveal the result to the sender of a stanza (RFC 6121
+     * 8.5.1).
+     */
     private boolean exists(BareJid account) {
         String key = account.toString();
         return accounts.exists(key)

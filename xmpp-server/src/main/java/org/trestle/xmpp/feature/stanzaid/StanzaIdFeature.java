@@ -15,9 +15,9 @@ import org.trestle.xmpp.stanza.ReservedElements;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Implements XEP-0359. A normal or chat message that an account may see more than once gets an ID by that account,
- * which is the same for all its resources, for carbons and in the offline store. The ID is appended to the bytes of the
- * message; only a message that already has an ID is parsed.
+ * Implements XEP-0359. A normal or chat message that an account may see more than once gets a stanza ID whose
+ * {@code by} attribute is that account. The ID is the same for all of the account's resources, in carbons and in the
+ * offline store. It is appended to the bytes of the message; only a message that already has an ID is parsed.
  */
 public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
     static final String NAMESPACE = "urn:xmpp:sid:0";

@@ -32,7 +32,10 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
 public final class RoomUpdate {
     private static final int MAX_CONFLICTS = 50;
 
-    /** Occupants who do not fit into one log entry with the room's row follow in further entries. */
+    /**
+     * The estimated size limit of one change. Occupant updates that do not fit into the same log entry as the room's
+     * row are committed in further entries.
+     */
     private static final int MAX_CHANGE_BYTES = 256 << 10;
 
     private static final int OCCUPANT_OVERHEAD_BYTES = 200;
@@ -130,7 +133,13 @@ public final class RoomUpdate {
                         executor);
     }
 
-    /** Returns the sessions whose rows were added to the change, which already contains {@code usedBytes}. */
+    /**
+     * Adds the removals and role changes of the affected occupants to {@code change} and {@code events}, until the
+     * change reaches its size limit.
+     *
+     * @param usedBytes the size of the change before this call
+     * @return the session IDs of the occupants that were added
+     */
     private List<String> updateOccupants(
             Change.Builder change, List<RoomEvent> events, List<Row> rows, Room before, Room after, int usedBytes) {
         List<String> sessions = new ArrayList<>();
@@ -165,8 +174,9 @@ public final class RoomUpdate {
     }
 
     /**
-     * Returns whether an occupant has never presented the room's password, which is the case when a different room with
-     * the same address replaces this one.
+     * Returns whether an occupant must be removed for never having presented the room's password. This applies to
+     * everyone except owners when the edit replaces the room with a different, password-protected room at the same
+     * address.
      */
     private static boolean lacksPassword(Room before, Room after, Affiliation affiliation) {
         return !before.salt().equals(after.salt())

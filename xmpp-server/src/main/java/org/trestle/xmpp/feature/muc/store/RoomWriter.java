@@ -37,7 +37,8 @@ public final class RoomWriter {
             throws RoomException {
         Runnable release = quota.reserve(change, priority, session);
         try {
-            // A dependent stage would wrap the failure, which callers inspect.
+            // Callers inspect the type of the failure. It is passed on through a separate future, because a dependent
+            // stage would wrap it in a CompletionException.
             CompletableFuture<Tables.Outcome> released = new CompletableFuture<>();
             commit.apply(change).whenComplete((outcome, failure) -> {
                 release.run();
