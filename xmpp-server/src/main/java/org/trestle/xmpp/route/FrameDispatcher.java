@@ -70,8 +70,9 @@ final class FrameDispatcher {
     /**
      * Passes a frame to its handler.
      *
-     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped, because the bus has
-     *     returned them to that node or its clients will resend them. Its replication records and receipts remain valid.
+     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped, because either
+     *     the sending node gets them back from its bus as undelivered, or its clients will resend them. Its replication
+     *     records and receipts remain valid.
      */
     private void dispatch(NodeId node, ByteBuf bytes, boolean senderLost) {
         if (FrameType.isReplication(bytes)) {
@@ -122,7 +123,10 @@ final class FrameDispatcher {
         return sender == null ? Priority.RESERVED : sender;
     }
 
-    /** Returns the address to pause: a session's full JID, or a component's domain for any address in it. */
+    /**
+     * Returns the address that identifies the stanza's sender for backpressure: the full JID of a session, or the
+     * domain of a component, whichever of its addresses the stanza is from.
+     */
     private Jid sourceOf(Stanza stanza) {
         Jid from = stanza.from();
         if (from == null) {

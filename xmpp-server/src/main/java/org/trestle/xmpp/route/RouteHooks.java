@@ -17,8 +17,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 public final class RouteHooks {
 
     /**
-     * The first stage, which decides whether a stanza is routed at all. The server's error for a refused stanza is not
-     * filtered.
+     * The first stage, which decides whether a stanza is routed at all. The error that the server returns for a refused
+     * stanza bypasses the filters.
      */
     @FunctionalInterface
     public interface Filter {
@@ -118,7 +118,10 @@ public final class RouteHooks {
         return hook == null ? message : hook.stamped(message, account);
     }
 
-    /** Stamps a message that is stored, so that the store recognizes a duplicate after a failover. */
+    /**
+     * Adds a stanza ID to a message that is about to be stored. If the message has a sequence number, the ID is derived
+     * from it, so that the store recognizes a duplicate that is resent after a failover.
+     */
     Message stampedForStorage(Message message, BareJid account, Envelope envelope) {
         Stamper hook = stamp;
         return hook == null || envelope.sequenceNumber() == 0

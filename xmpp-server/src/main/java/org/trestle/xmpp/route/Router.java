@@ -305,7 +305,10 @@ public final class Router implements StanzaRouter {
         }
     }
 
-    /** Returns whether an audience on this node has the presence of an address. For tests and the console. */
+    /**
+     * Returns whether a session or component on this node has received available presence from an address.
+     * {@code audience} is the key of that session or component. Used by tests and the console.
+     */
     public boolean hasPresenceOf(String audience, Jid from) {
         return presenceTracker.hasPresenceOf(audience, from);
     }
@@ -317,8 +320,8 @@ public final class Router implements StanzaRouter {
     }
 
     /**
-     * Stops listening to the directory and accepting returned frames. The next server on this node receives those
-     * frames.
+     * Stops listening to the directory and stops accepting the frames that the bus returns as undelivered. The next
+     * XMPP server that is started on this node receives those frames.
      */
     public void close() {
         bus.onReturned(null);

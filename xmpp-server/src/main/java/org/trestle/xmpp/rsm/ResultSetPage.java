@@ -19,8 +19,8 @@ public record ResultSetPage<T>(List<T> all, Function<T, String> id, int from, in
     public static final String NAMESPACE = "http://jabber.org/protocol/rsm";
 
     /**
-     * Returns a page of the items in {@code known} that match {@code filter}. The request may use an item that does not
-     * match as its boundary.
+     * Returns a page of the items in {@code known} that match {@code filter}. The request's {@code after} or
+     * {@code before} element may name any item in {@code known}, even one that does not match.
      */
     public static <T> ResultSetPage<T> of(Element query, List<T> known, Predicate<T> filter, Function<T, String> id)
             throws StanzaErrorException {
@@ -68,7 +68,10 @@ public record ResultSetPage<T>(List<T> all, Function<T, String> id, int from, in
         }
     }
 
-    /** Limits the size of the page by cutting the end towards which the requester pages. */
+    /**
+     * Returns this page reduced to at most {@code items} items. The first items are kept when the requester pages
+     * forwards, and the last ones when it pages backwards.
+     */
     public ResultSetPage<T> atMost(int items) {
         int size = Math.min(items, to - from);
         return backwards

@@ -38,12 +38,12 @@ final class ConnectionGate {
         this.monitor = monitor;
     }
 
-    /** Returns whether this node wants new clients. */
+    /** Returns whether this node is serving and its drain state allows new clients. */
     boolean acceptsClients() {
         return cluster.serving() && drainer.acceptsClients();
     }
 
-    /** Returns whether this node wants new clients, and its client ports are open. */
+    /** Returns whether this node {@linkplain #acceptsClients accepts new clients} and its client ports are open. */
     boolean isReady() {
         return acceptsClients() && listeners.clients().stream().allMatch(StreamServer::isListening);
     }

@@ -104,7 +104,10 @@ public final class DeletedNameCleanup implements AutoCloseable {
                 });
     }
 
-    /** Cleans up after deletions without a tombstone, as soon as no member of an earlier release can add another. */
+    /**
+     * Removes the room affiliations that were left behind by earlier releases, which delete names without writing a
+     * tombstone. This runs once, when the feature level shows that no member runs such a release any more.
+     */
     private CompletionStage<Void> removeOrphans() {
         if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {
             return CompletableFuture.completedFuture(null);

@@ -180,7 +180,8 @@ final class StreamDrainer {
 
     /**
      * Decides whether this node accepts new connections. Refusing connections makes proxies and clients try the next
-     * node. If {@code xmpp drain} leaves no node to try, new clients are accepted and redirected to its host.
+     * node. If {@code xmpp drain} is active and no other node accepts sessions, new clients are accepted instead, and
+     * are redirected to the host that was given to that command.
      */
     private void updateAccepting() {
         boolean components = otherNodes == null && shutdown == null;
@@ -266,7 +267,7 @@ final class StreamDrainer {
                 .count();
     }
 
-    /** Returns what a shutdown at this moment would disturb. */
+    /** Returns the sessions, component connections and replication work that still depend on this node. */
     DrainProgress remaining(int components) {
         synchronized (lock) {
             if (!isActive()) {

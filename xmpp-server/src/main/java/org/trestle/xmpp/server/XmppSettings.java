@@ -68,7 +68,7 @@ public record XmppSettings(
         components = List.copyOf(components);
     }
 
-    /** Returns these settings with the gate that all ports of the node share. */
+    /** Returns a copy of these settings that uses the given handshake gate, which all ports of the node share. */
     public XmppSettings withGate(HandshakeGate gate) {
         ClientSettings gated = new ClientSettings(
                 client.tlsRequired(), client.saslAttempts(), client.limits(), gate, client.proxies());

@@ -98,8 +98,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns whether another node may continue this session and would handle the same stanza again. If this node's lease has
-     * expired, the connection is also closed.
+     * Returns whether another node may continue this session. An incoming stanza must then be ignored here, because the
+     * client will resend it to that node. If this node's lease has expired, this method also closes the connection.
      */
     private boolean mayHaveFailedOver() {
         if (lifecycle.connection() == Connection.ATTACHED
@@ -240,15 +240,19 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Stops acting for the client because the node's epoch is over. Nothing more is committed, acknowledged or replicated. The session
-     * still collects its output, so it can serve as its own replica if the node recovers. Thread-safe.
+     * Stops acting for the client because this node's epoch has ended. Nothing more is committed, acknowledged or
+     * replicated. The session still queues its outbound stanzas, so that it can be resumed from this object instead of
+     * from a replica if the node recovers. Thread-safe.
      */
     public void suspend() {
         lifecycle.advance(Ownership.SUSPENDED);
         onLoop(manager.replication()::suspend);
     }
 
-    /** Returns whether the session can continue only through a move in the directory, as after a crash. Thread-safe. */
+    /**
+     * Returns whether this node has stopped serving the session, because the session was suspended or has moved. It can
+     * then continue only by being moved to a node in the directory, as after a crash of this node. Thread-safe.
+     */
     public boolean isSuperseded() {
         if (lifecycle.ownership() == Ownership.LOCAL
                 && isResumable()
@@ -356,7 +360,11 @@ public final class ClientSession extends Endpoint {
         });
     }
 
-    /** Records that another node is asked to adopt the session. A client that resumes here first must not get a conflict. */
+    /**
+     * Records that another node has been asked to adopt the session. If the client resumes on this node before the
+     * adoption takes effect, its connection is then dropped without a {@code conflict} error, so that it can resume
+     * again.
+     */
     public void markOffered() {
         offered = true;
     }

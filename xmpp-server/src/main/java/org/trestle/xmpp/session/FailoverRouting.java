@@ -8,8 +8,8 @@ import org.trestle.xmpp.stanza.Stanza;
 /** The routing operations for sessions that end, fail over or move between nodes. The route package implements it. */
 public interface FailoverRouting {
     /**
-     * Keeps a stanza for one session until this node is serving again. The session may already have received it, and
-     * detects that by {@code sender} and {@code number}.
+     * Holds a stanza until this node is serving again, and then routes it to the given session. The session may already
+     * have received the stanza, and recognizes a duplicate by {@code sender} and {@code number}.
      */
     void routeWhenServing(String session, Stanza stanza, String sender, int number);
 

@@ -24,7 +24,10 @@ public final class BusLink {
     /** Identifies a congested link to another node as the reason why a sender is paused. */
     private record Congestion(NodeId node) {}
 
-    /** An anonymous sender's IQ of up to this size is admitted like an account's, which keeps the signaling of calls going. */
+    /**
+     * An IQ of up to this size from an anonymous sender is admitted with the priority of an account, so that call
+     * signaling continues on a congested link.
+     */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
     private final NodeBus bus;

@@ -36,7 +36,10 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
         return new Envelope(stanza, source, 0, endpoint.sequenceId(), endpoint.sequenceNumber());
     }
 
-    /** Returns the priority with which the stanza is queued. One without a source is the server's own, or was accepted earlier. */
+    /**
+     * Returns the priority with which the stanza is queued. A stanza without a source gets {@link Priority#RESERVED},
+     * because it either comes from the server itself or has already been accepted once.
+     */
     public Priority priority() {
         return source == null ? Priority.RESERVED : source.priority();
     }
@@ -75,8 +78,8 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     }
 
     /**
-     * Returns the stanza from the session's full JID, so that an error reaches that session even if the stanza, such as
-     * a subscription, is sent from the bare JID.
+     * Returns the stanza with {@code from} set to the full JID of the sending session, if there is one. An error reply
+     * then reaches that session even if the stanza, such as a subscription request, is routed from the bare JID.
      */
     public Stanza asSent() {
         return source instanceof ClientSession session ? stanza.withFrom(session.address()) : stanza;

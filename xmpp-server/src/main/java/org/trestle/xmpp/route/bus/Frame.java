@@ -56,12 +56,15 @@ public sealed interface Frame {
     /** A component has lost a connection and may reconnect. */
     record ComponentDisconnected(String domain) implements Frame {}
 
-    /** Pauses ({@code on} is false) or resumes reading from {@code source}, on behalf of {@code holder}. */
+    /**
+     * Pauses ({@code on} is false) or resumes reading from the sender {@code source}. {@code holder} identifies the
+     * slow recipient that caused the pause.
+     */
     record FlowControl(boolean on, Jid source, String holder) implements Frame {}
 
     /**
-     * The component address {@code to} was sent available or unavailable presence of {@code from}. Sent to the nodes
-     * with other connections of that component.
+     * Reports that available or unavailable presence from {@code from} was delivered to the component address
+     * {@code to}. This frame goes to the nodes that have other connections of the same component.
      */
     record PresenceSeen(boolean available, PresenceOrigin from, Jid to) implements Frame {}
 }

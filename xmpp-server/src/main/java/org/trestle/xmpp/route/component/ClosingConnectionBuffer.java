@@ -21,7 +21,10 @@ import org.trestle.xmpp.route.delivery.StanzaBouncer;
  * <p>{@link ComponentResendQueue} does the same for connections to other nodes.
  */
 final class ClosingConnectionBuffer {
-    /** Without a quorum, the connection cannot leave the directory. The stanzas are then released after this time. */
+    /**
+     * Held stanzas are released after this time even if the connection is still in the directory, because its entry
+     * cannot be removed while there is no quorum.
+     */
     private static final int TIMEOUT_SECONDS = 5;
 
     /** The limit per event loop and component. Further stanzas are bounced. */
@@ -127,8 +130,8 @@ final class ClosingConnectionBuffer {
         }
         HeldStanzas held = new HeldStanzas();
         closing.bySenderLoop.put(here, held);
-        // The detour through the connection's loop queues the release behind every stanza that is still on its way
-        // there or back.
+        // The release is scheduled first on the connection's event loop and then on this one. It therefore runs after
+        // every stanza that is still queued on its way to the connection or back from it.
         closing.closed.thenRunAsync(() -> {}, closing.loop).thenRunAsync(() -> release(domain, closing, held), here);
         return held;
     }
@@ -141,8 +144,9 @@ final class ClosingConnectionBuffer {
     }
 
     /**
-     * Times out and forgets closing connections. An entry outlives its release, so that a loop that was busy in the meantime still
-     * makes the detour. Called about once a second.
+     * Releases the stanzas of connections that have been closing for too long, and removes old entries. An entry is
+     * kept for a while after its release, so that a sender's event loop that was busy in the meantime still holds new
+     * stanzas until the unwritten ones have come back. Called about once a second.
      */
     void tick() {
         byDomain.forEach((domain, closing) -> {

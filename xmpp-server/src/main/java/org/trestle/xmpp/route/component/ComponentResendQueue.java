@@ -135,7 +135,9 @@ final class ComponentResendQueue {
                 && !queue.isSettled();
     }
 
-    /** Releases the blocked stanzas as soon as {@link #hasUnconfirmedElsewhere} is false. */
+    /**
+     * Arranges for the component's blocked stanzas to be released as soon as {@link #hasUnconfirmedElsewhere} is false.
+     */
     void await(String domain) {
         ConnectionQueue queue = currentQueues.get().get(domain);
         if (queue != null) {
@@ -147,7 +149,10 @@ final class ComponentResendQueue {
     /** The outcome of {@link #send}. */
     enum Outcome {
         SENT,
-        /** The sender's priority has no room. Another connection of the component must not get the stanza instead. */
+        /**
+         * The link or the queue has no room for a stanza of the sender's priority. The caller must not send the stanza
+         * to another connection of the component instead.
+         */
         REFUSED,
         /** The bus has not accepted the stanza. */
         UNREACHABLE
@@ -262,20 +267,27 @@ final class ComponentResendQueue {
             queue.secondsWithoutReceipt = isConnected && !queue.awaited ? 0 : queue.secondsWithoutReceipt + 1;
             if (queue.secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
                 queue.secondsWithoutReceipt = 0;
-                // A connection that still exists may yet write its stanzas, so only the newer stanzas are unblocked.
+                // A connection that still exists may yet write its unconfirmed stanzas, so they stay in the queue, and
+                // only the newer stanzas that wait behind them are released.
                 queue.loop.execute(isConnected ? () -> unblock(queue) : () -> end(queue, onUnknownOutcome));
             }
         }
     }
 
-    /** An idle queue would otherwise keep its confirmed stanzas until the next one is sent. */
+    /**
+     * Removes the confirmed stanzas from a queue. Without this periodic call, an idle queue would keep them until the
+     * next stanza is sent.
+     */
     private void releaseConfirmed(ConnectionQueue queue) {
         if (queues.containsKey(queue.id)) {
             queue.isSettled();
         }
     }
 
-    /** When this node recovers from fencing, the outcome of all unconfirmed stanzas is unknown. Thread-safe. */
+    /**
+     * Records whether this node is serving. When the node recovers from fencing, all unconfirmed stanzas are passed to
+     * the handler for stanzas with an unknown outcome. Thread-safe.
+     */
     void serving(boolean now) {
         if (now && fenced) {
             queues.values().forEach(queue -> queue.loop.execute(() -> end(queue, onUnknownOutcome)));

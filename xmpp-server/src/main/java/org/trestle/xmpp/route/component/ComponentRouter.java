@@ -170,7 +170,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     @Override
     public void componentConnectionClosed(String connection) {
         closingConnections.closed(connection);
-        receipts.sendNow(); // No receipt for this connection may follow the next frame.
+        receipts.sendNow(); // All receipts must precede the ConnectionClosed frame.
         broadcast(() -> FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.ConnectionClosed(connection)));
     }
 

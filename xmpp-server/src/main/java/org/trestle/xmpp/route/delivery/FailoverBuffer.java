@@ -65,10 +65,10 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     /**
-     * Buffers a stanza for a session that is failing over. Returns false if the stanza can be delivered now, after
-     * releasing any earlier ones, or if there is no room.
+     * Buffers a stanza for a session that is failing over. Returns false if the buffer has no room, or if the session
+     * can receive stanzas now. In the second case, any stanzas that were buffered for it earlier are released first.
      *
-     * @param missing whether the directory places the session on this node although it is not registered
+     * @param missing whether the directory places the session on this node although the session is not registered here
      */
     boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
         if (bus.hasPendingReturns()) {
@@ -135,7 +135,7 @@ public final class FailoverBuffer implements Directory.Listener {
             return;
         }
         if (loopBuffer.bySession.isEmpty()) {
-            buffersByLoop.remove(loop); // An empty map keeps the fast path for ordinary deliveries.
+            buffersByLoop.remove(loop); // Deliveries take a fast path while this map is empty.
         }
         loopBuffer.bytes -= buffered.bytes;
         memory.routing().release(buffered.bytes);

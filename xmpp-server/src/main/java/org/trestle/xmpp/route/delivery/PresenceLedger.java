@@ -26,7 +26,10 @@ final class PresenceLedger {
     record Watcher(String audience, Jid to) {}
 
     private record ReceivedPresence(PresenceOrigin from, Jid to) {
-        /** Returns the heap of this entry in both maps. Short addresses are shared with their sessions. */
+        /**
+         * Estimates the heap that this entry occupies in both indexes, in bytes. Short addresses are not counted,
+         * because their objects are shared with the sessions.
+         */
         int footprint() {
             int chars = from.jid().toString().length() + to.toString().length();
             return ENTRY_BYTES + (chars <= SHARED_ADDRESS_CHARS ? 0 : chars * BYTES_PER_ADDRESS_CHAR);
@@ -37,7 +40,7 @@ final class PresenceLedger {
     private static final int SHARED_ADDRESS_CHARS = 160;
     private static final int BYTES_PER_ADDRESS_CHAR = 4;
 
-    /** A sender with fewer entries than this is admitted with the next higher priority. */
+    /** A sender with fewer entries than this has its new entries admitted as if its priority were one level higher. */
     private static final int FEW_ENTRIES = 4;
 
     private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
@@ -52,8 +55,8 @@ final class PresenceLedger {
     }
 
     /**
-     * Returns whether the entry exists or there is room for it. Anonymous senders with several entries may use half of
-     * a recipient's limit.
+     * Returns whether the entry exists or there is room for it. An anonymous sender that already has
+     * {@link #FEW_ENTRIES} or more entries is admitted only while the recipient is below half of its limit.
      */
     boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);

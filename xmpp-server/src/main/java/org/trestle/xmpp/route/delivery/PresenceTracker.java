@@ -67,7 +67,10 @@ public final class PresenceTracker implements Directory.Listener {
         this.unavailableSender = unavailableSender;
     }
 
-    /** Returns whether an available presence must be refused because its anonymous sender has used up its share of the ledger. */
+    /**
+     * Returns whether an available presence must be refused because its sender is anonymous, already has several
+     * entries in the {@link PresenceLedger}, and is not admitted for another.
+     */
     boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();

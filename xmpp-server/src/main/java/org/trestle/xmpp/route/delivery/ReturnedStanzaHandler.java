@@ -102,8 +102,8 @@ public final class ReturnedStanzaHandler {
     /** Returns the session to which the stanza was sent if it has survived its node, or else null. */
     private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         String endpoint = routed.endpoint();
-        // The recipient's node may have lost the quorum together with this node, and the log entry that records this
-        // may still be pending.
+        // Even an acknowledged stanza may need to be resent. The recipient's node may have lost the quorum together
+        // with this node, and the directory may not show that yet.
         boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null

@@ -199,8 +199,8 @@ public final class StanzaDispatcher {
                 : endpoint.deliver(
                         stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
-            // The recipient considers the sender available, so it gets unavailable presence without the sender's
-            // content.
+            // The sender's unavailable presence was refused, but the recipient still considers the sender available.
+            // The recipient therefore gets an unavailable presence without a payload.
             delivery = endpoint.deliver(
                     Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
                     envelope.source(),
@@ -221,13 +221,19 @@ public final class StanzaDispatcher {
         }
     }
 
-    /** Answers the sender if the stanza allows an answer. The recipient's stream continues. */
+    /**
+     * Bounces a stanza for which the recipient's queue has no room, unless it must not be answered with an error. The
+     * recipient's stream stays open.
+     */
     private void refuse(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
         bounces.bounce(envelope.stanza(), StanzaBouncer.QUEUE_FULL);
     }
 
-    /** Ends the recipient's stream, because a stanza that is not {@linkplain QueueAdmission#isRefusable refusable} has no room. */
+    /**
+     * Closes the recipient's stream, because its queue has no room for a stanza that is not
+     * {@linkplain QueueAdmission#isRefusable refusable}.
+     */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
         meters.dropped(StanzaDropReason.TO_SLOW);
