@@ -6,15 +6,16 @@ import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Remembers the latest account deletions, so that a stream which authenticated before a deletion cannot bind a resource
- * after it and live on as the next holder of the name. Thread-safe.
+ * Remembers the latest account deletions, so that a stream that authenticated before its account was deleted cannot
+ * bind a resource afterwards. Such a session would otherwise gain access to a new account with the same name.
+ * Thread-safe.
  */
 final class RecentDeletions {
     static final int MAX_ACCOUNTS = 4096;
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** The number of each account's latest deletion, the oldest first. */
+    /** Maps each account to the serial number of its latest deletion, in order from oldest to newest. */
     private final Map<String, Long> numbers = new LinkedHashMap<>();
 
     private long latestForgotten;

@@ -90,7 +90,10 @@ public final class SessionAdmission {
         }
     }
 
-    /** Starts a resumption or a reserved binding at once. It delays the new bindings while it is in progress. */
+    /**
+     * Starts a resumption, or a binding with reserved priority, without queuing. While it is in progress, it counts
+     * against the concurrency limit that ordinary bindings wait for.
+     */
     public <T> CompletionStage<T> startNow(Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
             inFlight++;

@@ -108,7 +108,10 @@ public final class SessionLifecycle {
         }
     }
 
-    /** Ends the transitional state of a session that turned out not to be detachable. */
+    /**
+     * Returns the connection state from {@link Connection#DISCONNECTING} to {@link Connection#ATTACHED} if dropping the
+     * connection did not detach the session.
+     */
     void endDisconnect() {
         if (connection == Connection.DISCONNECTING) {
             connection = Connection.ATTACHED;

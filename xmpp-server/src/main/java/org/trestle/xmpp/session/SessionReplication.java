@@ -21,8 +21,9 @@ public interface SessionReplication {
     void presenceReceived(boolean available, Jid sender, String senderSession);
 
     /**
-     * Stops replication and leaves the replica unchanged, because a record may have been lost and later ones would be inconsistent.
-     * Stanzas that exist only on this node are set aside until it serves again.
+     * Stops replication and leaves the replica unchanged, because a record may have been lost and later records would
+     * then make the replica inconsistent. Stanzas that exist only on this node are kept until the node is serving
+     * again.
      */
     void suspend();
 

@@ -201,8 +201,8 @@ public final class Sessions implements AutoCloseable {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
             } else if (binding.waiting() && binding.node().equals(cluster.self())) {
-                // Without this removal, the standby would take the session over later, and its queued stanzas would
-                // reach the next account with this name.
+                // The session is waiting for takeover by this node. Its entry is removed, because otherwise it would be
+                // taken over later, and its queued stanzas would reach a new account with the same name.
                 unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
             }
         }

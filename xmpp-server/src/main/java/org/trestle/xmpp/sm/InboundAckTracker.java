@@ -26,7 +26,10 @@ public final class InboundAckTracker implements InboundCounter {
     /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
     private static final int MAX_PENDING_REQUESTS = 64;
 
-    /** After this many further stanzas {@link #committed} is forgotten, long before the numbers wrap around. */
+    /**
+     * {@link #committed} is reset once the client's sequence number exceeds it by this much, which is long before
+     * sequence numbers wrap around.
+     */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
     /** How long after a migration the client may still be resending unacknowledged stanzas. */
@@ -51,7 +54,10 @@ public final class InboundAckTracker implements InboundCounter {
         void deliveredCountChanged();
     }
 
-    /** An acknowledgement request that is answered when {@code count} stanzas are safe. */
+    /**
+     * A client's acknowledgement request, which is answered once the first {@code count} stanzas would survive a
+     * failure of this node.
+     */
     private record Request(int count, IntConsumer answer) {}
 
     private final Host host;
@@ -127,8 +133,8 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Passes the current count to {@code answer} once it is safe. If that takes long, {@code answer} is first called
-     * with partial counts.
+     * Passes the number of stanzas received so far to {@code answer}, once those stanzas would survive a failure of
+     * this node. If that takes long, {@code answer} is first called with lower counts for which this already holds.
      */
     void whenSafe(IntConsumer answer) {
         if (requests.isEmpty()) {
@@ -149,8 +155,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Sends the count that is safe so far if a request has waited too long, because a client that gets no answer
-     * considers its connection dead. Called about once a second.
+     * Answers an acknowledgement request that has waited too long with the number of stanzas that would already survive
+     * a failure of this node, because a client that gets no answer considers its connection dead. Called about once a
+     * second.
      */
     void sendPartialAckIfOverdue() {
         Request last = requests.peekLast();
@@ -161,8 +168,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Runs barrier rounds until all stanzas are safe. Each round confirms that the recipients' nodes have the stanzas
-     * handled before it, and that the standby has the count replicated before it.
+     * Raises the count that may be reported to the client until it covers all received stanzas, by waiting repeatedly
+     * for the other nodes' acknowledgements. Each round confirms that the recipients' nodes have the stanzas handled
+     * before the round, and that the standby has the count replicated before the round.
      */
     private void advanceSafeCount() {
         if (barrierInProgress || safe == received - uncounted) {
@@ -196,8 +204,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Returns the count for a client that resumes on this node. It includes every stanza received, safe or not, because
-     * a resent stanza would be counted twice.
+     * Returns the handled count for a client that resumes on this node. It includes every stanza received, even those
+     * that would not yet survive a failure of this node, because the client would otherwise resend them and they would
+     * be counted twice.
      */
     int acknowledgeAllOnResume() {
         requests.clear();

@@ -236,8 +236,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (!unacknowledged.acknowledge(count)) {
             return tooHigh(count);
         }
-        // A client can acknowledge stanzas that are still withheld for the standby. Their memory has just been released
-        // from the budget, so they must be sent now.
+        // A client's count can include stanzas that are still withheld until the standby acknowledges them. The
+        // acknowledgement has just released their memory from the budget, so they must be sent now.
         replication.releaseWithheld(unacknowledged.size());
         ackRequested = false;
         replication.countsChanged();
@@ -261,8 +261,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Returns the query of a session that continues on another stream. The session keeps its own token. It takes the
-     * stream's only if it has none, as when its replica came from a node of an earlier release.
+     * Returns the URL query parameters that a session has after it resumes on another stream. A session that has a
+     * token keeps its own parameters. A session without one, for example because its replica came from a node of an
+     * earlier release, takes the new stream's parameters if they include a token or if its own name no room.
      */
     public static WebQuery resumedQuery(WebQuery ofSession, WebQuery ofStream) {
         boolean adopt = ofSession.token().isEmpty()
@@ -345,8 +346,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Resends the unacknowledged stanzas. No acknowledgement is requested meanwhile, because the request would overtake
-     * the response to {@code <resume/>}, which the stanzas wait for.
+     * Resends the unacknowledged stanzas. They are queued until the response to {@code <resume/>} has been sent. An
+     * acknowledgement request is not queued and would overtake that response, so none is sent meanwhile.
      */
     private void resend() {
         replication.discardWithheld();

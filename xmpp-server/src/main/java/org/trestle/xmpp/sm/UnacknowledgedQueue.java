@@ -22,7 +22,10 @@ public final class UnacknowledgedQueue {
      * @param position the directory's log index on this node at that time
      */
     public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
-        /** Wraps a stanza from the log that the session's node did not report as sent before it failed. */
+        /**
+         * Wraps a stanza that the standby derived from the replicated log, and that the session's node had not reported
+         * as sent when it failed.
+         */
         public static SentStanza fromLog(Stanza stanza) {
             return new SentStanza(stanza, true, Instant.EPOCH, 0);
         }
@@ -94,10 +97,10 @@ public final class UnacknowledgedQueue {
      * Restores the queue of a migrated session.
      *
      * @param count the acknowledged count in the replica
-     * @param clientCount the count that the client reports, or null if it is not connected. It may exceed what the replica
-     *     knows, if the failed node sent stanzas that it could no longer replicate. It never covers the stanzas that
-     *     only the standby read from the log.
-     * @param now the send time to record for those stanzas from the log
+     * @param clientCount the count that the client reports, or null if it is not connected. It may exceed the number of
+     *     stanzas in the replica, if the failed node sent stanzas that it could no longer replicate. It is never
+     *     applied to the stanzas that the standby derived from the replicated log; see {@link SentStanza#fromLog}.
+     * @param now the send time to record for the stanzas that were derived from the log
      */
     public void restore(int count, List<SentStanza> sent, @Nullable Integer clientCount, Instant now) {
         acknowledged = count;

@@ -84,12 +84,15 @@ public final class Payload {
         return reference == null ? null : reference.get();
     }
 
-    /** Counts one more queue that holds this payload. Returns true for the first one, which pays for the bytes. */
+    /**
+     * Counts one more queue that holds this payload. Returns true if it is the first such queue, in which case the
+     * caller charges the payload's bytes to the memory budget.
+     */
     public boolean addHolder() {
         return HOLDERS.getAndIncrement(this) == 0;
     }
 
-    /** Undoes {@link #addHolder}. Returns true for the last queue. */
+    /** Undoes one call of {@link #addHolder}. Returns true if no queue holds the payload any more. */
     public boolean removeHolder() {
         return HOLDERS.decrementAndGet(this) == 0;
     }
@@ -107,7 +110,10 @@ public final class Payload {
         return null;
     }
 
-    /** Whether there is a child element of this name. The usual spelling of a leading element needs no parsing. */
+    /**
+     * Returns whether there is a child element with this name and namespace. No parsing is needed if it is in
+     * {@code jabber:client} and the payload starts with its tag, without a prefix or attributes.
+     */
     public boolean hasChild(String name, String namespace) {
         TagScanner first = new TagScanner(bytes);
         boolean plain = namespace.equals(Namespaces.CLIENT)

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
-/** The elements that recipients trust because only the server or a room adds them. A sender's own are removed. */
+/**
+ * Filters for the elements that recipients trust because only the server or a room may add them. Such elements are
+ * removed when a sender supplies them itself.
+ */
 public final class ReservedElements {
     private static final String STANZA_ID = "urn:xmpp:sid:0";
 
@@ -49,7 +52,10 @@ public final class ReservedElements {
                         || (isDelay(element) && isServerOf(account, jid(element, "from"))));
     }
 
-    /** Matches what a room adds to the stanzas of its occupants, and the request to enter. */
+    /**
+     * Matches the elements that only a room may add to its occupants' stanzas, and the MUC element with which a client
+     * asks to join.
+     */
     public static ElementFilter ofRoom(Jid room) {
         return new ElementFilter(
                 ROOM_NAMES,
@@ -58,7 +64,10 @@ public final class ReservedElements {
                         || (isDelay(element) && mayPassForRoom(room, jid(element, "from"))));
     }
 
-    /** Returns whether clients could attribute this delay stamp to the room, as they do if it has no valid sender. */
+    /**
+     * Returns whether clients could attribute a delay stamp with this {@code from} to the room. That is the case if
+     * {@code from} is missing or invalid, has no localpart, or is an address in the room.
+     */
     private static boolean mayPassForRoom(Jid room, @Nullable Jid from) {
         return from == null || from.local() == null || from.bare().equals(room.bare());
     }

@@ -47,8 +47,8 @@ public final class StanzaReader {
 
     /**
      * Creates a reader for a component stream. It also accepts the client namespace, which many components use. An
-     * invalid sender can only concern the component's own addresses, so it causes a stanza error instead of a stream
-     * error.
+     * invalid {@code from} causes a stanza error instead of a stream error, because it can only concern the component's
+     * own addresses.
      */
     public static StanzaReader ofComponent(@Nullable String lang) {
         return new StanzaReader(true, lang);

@@ -6,7 +6,10 @@ package org.trestle.xmpp.stream;
  * stream.
  */
 public interface BufferListener {
-    /** Reports the heap taken by stanzas that wait for the answer to the bind, resumption or handshake. */
+    /**
+     * Reports the heap taken by outbound stanzas that are queued until the result of the binding, resumption or
+     * handshake has been sent.
+     */
     void earlyStanzas(long bytes);
 
     /** Reports encoded output on the heap that the peer has not fetched. */

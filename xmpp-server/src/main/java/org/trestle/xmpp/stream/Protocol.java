@@ -19,8 +19,8 @@ public interface Protocol {
     ServerHeader serverHeader();
 
     /**
-     * Whether the peer may be about to resume a session. A node that cannot serve it closes the connection without a stream
-     * error, which would make clients such as Jitsi's forget their resumption ID.
+     * Returns whether the peer may be about to resume a session. If so, a node that cannot serve the peer closes the
+     * connection silently, because a stream error would make clients such as Jitsi's forget their resumption ID.
      */
     default boolean mayResume() {
         return false;

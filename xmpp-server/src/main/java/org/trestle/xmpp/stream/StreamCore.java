@@ -209,9 +209,11 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * Records that the peer has authenticated. The timeout keeps running until the stream is open.
+     * Records that the peer has authenticated. The authentication timeout keeps running until the binding or handshake
+     * has completed.
      *
-     * @param until see {@link #validUntil}
+     * @param until when the peer's credentials expire, or null if they do not; see {@link #validUntil}
+     * @param token whether the peer authenticated with a token
      */
     public void authenticated(@Nullable Instant until, boolean token) {
         validUntil = until;
@@ -343,8 +345,9 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * Applies backpressure while stanzas are queued during negotiation, which can last as long as detecting a node
-     * failure.
+     * Returns whether senders may continue. During negotiation, outbound stanzas are queued, and this returns false
+     * once that queue is long. Backpressure is needed there because negotiation can last as long as the cluster needs
+     * to detect a node failure.
      */
     @Override
     public boolean writable() {

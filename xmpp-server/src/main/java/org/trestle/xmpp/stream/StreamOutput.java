@@ -31,8 +31,9 @@ final class StreamOutput {
     }
 
     /**
-     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4). Releasing the
-     * withheld stanzas can end the stream, so the acknowledgement goes through the stream instead of directly to the transport.
+     * Sends any output that stream management has withheld, and then a final acknowledgement, so that the peer does not
+     * resend handled stanzas on its next stream (XEP-0198 4). Sending the withheld output can end the stream, so the
+     * acknowledgement goes through {@code stream} instead of directly to the transport.
      */
     void sendFinalAcknowledgement(StreamCore stream) {
         StreamListener listener = stream.listener();

@@ -27,7 +27,10 @@ public final class StreamRedirector {
         this.hosts = hosts;
     }
 
-    /** Redirects to a host that the operator has named, unless it is an internal host and the peer is outside. */
+    /**
+     * Creates a redirector to a host that the operator has named. Peers outside the internal network are not redirected
+     * if that host is internal.
+     */
     public static StreamRedirector to(String host) {
         return new StreamRedirector(() -> true, peer -> AddressScope.isUsable(host, peer) ? List.of(host) : List.of());
     }
@@ -36,7 +39,10 @@ public final class StreamRedirector {
         return available.getAsBoolean();
     }
 
-    /** Returns the error with which to close this peer's stream. The client of an edge can reach nothing but edges. */
+    /**
+     * Returns the error with which to close this peer's stream. A client that is connected through an edge proxy is
+     * never redirected, because it cannot reach the nodes directly.
+     */
     public StreamError next(ConnectionPeer peer) {
         List<String> now = peer.path() == ConnectionPeer.Path.EDGE ? List.of() : hosts.apply(peer);
         return now.isEmpty()

@@ -31,8 +31,8 @@ import org.trestle.xmpp.xml.Element;
 /** The entry point for client streams: it supplies what their negotiation needs, and binds or resumes their sessions. Thread-safe. */
 public final class ClientStreamHost implements StreamHost {
     /**
-     * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It fits
-     * within the output that a recipient may leave unread.
+     * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It is below
+     * the limit on a recipient's unread output, so that one such stanza fits into that output.
      */
     private static final int MAX_INFRASTRUCTURE_STANZA_BYTES = 2 * 1024 * 1024;
 

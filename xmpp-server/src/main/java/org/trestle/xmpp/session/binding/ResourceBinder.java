@@ -178,7 +178,10 @@ final class ResourceBinder {
         }));
     }
 
-    /** Refuses the binding. The entry may or may not have been committed, so a removal is submitted after it. */
+    /**
+     * Refuses a binding whose commit has failed. The directory entry may have been committed nevertheless, so its
+     * removal is also submitted.
+     */
     private void failed(BindRequest claim, ClientSession session, @Nullable Throwable failed) {
         claim.result.complete(refused(CommitErrors.error(failed, "the cluster did not answer; try again")));
         session.closed();

@@ -15,8 +15,8 @@ final class SessionLivenessProbe {
     private static final String SUBJECT = "session-answers";
 
     /**
-     * How long the client has to respond, including the second that it takes to notice the response. This must be less
-     * than the 3 s timeout of requests between nodes.
+     * How long the client has to respond to the ping. This includes up to one second that the server needs to notice
+     * the response. It must be less than the 3 s timeout of requests between nodes.
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
 

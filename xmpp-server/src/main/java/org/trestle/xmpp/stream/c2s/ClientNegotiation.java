@@ -113,7 +113,11 @@ final class ClientNegotiation {
         }
     }
 
-    /** Closes the stream if its account was deleted before it had a session, which the deletion would have ended. */
+    /**
+     * Closes the stream if its account has been deleted since authentication started, and returns whether it did.
+     * Deleting an account ends only the sessions that exist at that moment, so a stream that is still negotiating needs
+     * this check.
+     */
     boolean closeIfDeleted() {
         boolean deleted = account != null && host.isDeletedSince(account, deletionsSeen);
         if (deleted) {

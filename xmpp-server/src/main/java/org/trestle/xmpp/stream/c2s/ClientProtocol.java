@@ -66,7 +66,7 @@ final class ClientProtocol implements Protocol {
 
     private void admittedHeader(StartTag tag) {
         if (!host.accepting()) {
-            stream.drop(); // See mayResume.
+            stream.drop(); // A stream error would make the client forget its resumption ID.
             return;
         }
         ClientHeader header = ClientHeader.read(tag);
@@ -74,7 +74,8 @@ final class ClientProtocol implements Protocol {
         if (error == null) {
             error = refusalOf(header);
         }
-        // The domain is recorded first, because the header that precedes an error names it.
+        // The domain is recorded before the error is handled, because the server sends its own stream header before a
+        // stream error, and that header names the domain.
         domain = header.domain();
         if (error != null) {
             stream.close(error);

@@ -24,7 +24,8 @@ final class DirectTlsAdmission extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
         if (held != null) {
-            // Reading is off, but netty drains the socket of a peer that has shut down its output.
+            // More input can arrive although reading is disabled, because netty drains the socket of a peer that has
+            // shut down its output.
             in.release();
             context.close();
         } else if (!in.isReadable()) {
