@@ -34,7 +34,8 @@ final class ChildTagIndex {
 
     /**
      * Returns the content with the declarations inserted into each recorded tag that does not declare the same prefix.
-     * The size is limited, because many tags and a long namespace would amplify a small input.
+     * The size of the result is limited, because repeating a long namespace in many tags would turn a small input into
+     * a large one.
      */
     byte[] redeclare(
             byte[] in,

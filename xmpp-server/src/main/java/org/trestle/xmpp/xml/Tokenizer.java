@@ -147,7 +147,10 @@ public final class Tokenizer {
         return state == State.STREAM ? child() : header();
     }
 
-    /** Reports the size limit as soon as a byte beyond it has arrived, whatever that byte is. */
+    /**
+     * Throws if more bytes are buffered for the current element or header than the size limit allows. The content of
+     * the excess bytes does not matter.
+     */
     private void requireRoom() {
         if (end - start > limits.maxBytes()) {
             throw XmlViolationException.limit("more than " + limits.maxBytes() + " bytes in one "

@@ -55,7 +55,10 @@ final class XmlNames {
         return set;
     }
 
-    /** Returns whether a name without a prefix may have this code point at its start, or else at a later position. */
+    /**
+     * Returns whether a name without a prefix may contain this code point: as its first character if {@code start} is
+     * true, and as a later character otherwise.
+     */
     static boolean allows(int codePoint, boolean start) {
         if (codePoint < 0x80) {
             return start ? XmlChars.isAsciiNameStart((byte) codePoint) : XmlChars.isAsciiName((byte) codePoint);

@@ -15,7 +15,10 @@ final class LoginAdmission {
     private @Nullable Handshake handshake;
     private boolean admitted;
 
-    /** @param handshake the admitted handshake of the connection's TLS, if it has one */
+    /**
+     * @param handshake the handshake that the gate has already admitted for the connection's TLS negotiation, or null
+     *     if there is none
+     */
     LoginAdmission(HandshakeGate gate, Admission.Ticket ticket, @Nullable Handshake handshake) {
         this.gate = gate;
         this.ticket = ticket;
@@ -43,7 +46,10 @@ final class LoginAdmission {
         });
     }
 
-    /** Requests a slot. The stage completes on the stream's loop, with false if the stream is refused. */
+    /**
+     * Asks the {@link HandshakeGate} to admit the stream. The stage completes on the stream's event loop, with false if
+     * the stream is refused.
+     */
     CompletionStage<Boolean> request(StreamCore stream, boolean tlsCompleted) {
         Handshake requested = gate.begin(stream.connectionPeer(), stream.loop(), tlsCompleted);
         handshake = requested;

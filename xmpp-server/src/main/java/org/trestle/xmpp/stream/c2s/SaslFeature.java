@@ -36,7 +36,10 @@ final class SaslFeature implements StreamFeature {
     private int failures;
     private int declined;
     private String mechanism = "";
-    /** The latest declined attempt. It is not reported while the peer may still succeed with another mechanism. */
+    /**
+     * The latest attempt that ended before any credentials were checked. It is not reported as a failed login while the
+     * peer may still succeed with another mechanism.
+     */
     private SaslStep.@Nullable Failure open;
 
     SaslFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation, int maxAttempts) {
@@ -196,7 +199,10 @@ final class SaslFeature implements StreamFeature {
         refuse(new SaslStep.Failure(cause, text), null);
     }
 
-    /** Reports a failed login immediately. A declined attempt is reported only if no later attempt succeeds. */
+    /**
+     * Reports a failed login immediately. An attempt that ended before any credentials were checked is reported only if
+     * no later attempt succeeds.
+     */
     private void reportFailure(SaslStep.Failure failed) {
         if (failed.cause().isFailedLogin()) {
             open = null;
@@ -241,7 +247,7 @@ final class SaslFeature implements StreamFeature {
         stream.count(Event.AUTHENTICATION_FAILED);
         Element.Builder text = Element.of("text", Namespaces.SASL).text(failed.text());
         if (failed.cause()
-                != LoginRefusal.TOKEN) { // Clients that use tokens find the text only if it has no attributes.
+                != LoginRefusal.TOKEN) { // Clients that log in with a token recognize the text element only if it has no attributes, so xml:lang is omitted for them.
             text.attribute(new Attribute(Namespaces.XML, "lang", "en"));
         }
         Element failure = Element.of("failure", Namespaces.SASL)

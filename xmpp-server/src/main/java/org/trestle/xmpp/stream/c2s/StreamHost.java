@@ -51,7 +51,7 @@ public interface StreamHost {
         return null;
     }
 
-    /** Returns the account's stanza size limit in bytes. The default limit applies if it is larger. */
+    /** Returns the account's stanza size limit in bytes. A value below the default limit has no effect. */
     default int maxStanzaBytes(BareJid account) {
         return 0;
     }

@@ -41,7 +41,10 @@ public final class OutputBatcher {
     private @Nullable WriteListener watch;
     private @Nullable BufferListener buffers;
 
-    /** Whether the socket has left output behind. Small writes are then combined, since each would take a buffer of its own. */
+    /**
+     * Whether output was still pending after the last flush because the socket did not accept all of it. Small writes
+     * are then combined, because each would otherwise occupy a buffer of its own.
+     */
     private boolean blocked;
 
     /** The number of stanzas written so far. */
@@ -109,10 +112,11 @@ public final class OutputBatcher {
         batch = null;
         expect(buffer);
         if (blocked || bytes >= LARGE_BYTES) {
-            buffer.capacity(buffer.writerIndex()); // The channel counts the readable bytes, not the capacity.
+            buffer.capacity(buffer.writerIndex()); // Spare capacity would not count as pending output.
         }
         context().write(buffer, promise());
-        // The write listener must not be notified of a stanza before its sender has recorded it.
+        // Large output is flushed early only if there is no write listener, because the listener must not be notified
+        // of a stanza before the stanza's sender has recorded it.
         if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
@@ -135,7 +139,10 @@ public final class OutputBatcher {
                         watched(context().newPromise()));
     }
 
-    /** Sends the gathered output. While the socket is blocked, a partly filled buffer follows when the socket has drained. */
+    /**
+     * Flushes the batched output. While the socket is not accepting output, a partly filled batch is held back and is
+     * sent when the socket has drained.
+     */
     public void flushBatch() {
         flushPlanned = false;
         if (!blocked) {

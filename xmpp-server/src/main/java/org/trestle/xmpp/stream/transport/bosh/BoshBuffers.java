@@ -29,7 +29,8 @@ final class BoshBuffers {
     /**
      * Updates the memory that is charged to the budget.
      *
-     * @param otherBytes output that is not charged to a session
+     * @param otherBytes the size of the output that is buffered before login, when there is no XMPP session to charge
+     *     it to
      */
     void update(long otherBytes) {
         requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);

@@ -38,8 +38,9 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     private final ByteBuffer alert;
 
     /**
-     * The number of connections that were admitted in this batch of accepts and in the previous one. They may not have
-     * reached the handshake queue yet; without this count, all of them would be admitted for its last free slot.
+     * The number of connections that were admitted in the current batch of accepted connections; {@link #passedBefore}
+     * holds the number for the previous batch. These connections may not have reached the handshake queue yet. Without
+     * the counts, a whole batch would be admitted when the queue has only one free slot.
      */
     private int passed;
 
@@ -68,8 +69,8 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the connection must be refused now. The client of a load balancer is not known yet, so its stream
-     * makes that decision later.
+     * Returns whether the connection must be refused now. A connection from a load balancer is never refused here,
+     * because the address of its client is not known yet; its stream makes the decision later.
      */
     private boolean isOverLimit(ConnectionPeer peer) {
         return !proxies.isProxy(peer) && gate.refuses(peer, false, passed + passedBefore);

@@ -137,7 +137,8 @@ public final class StreamServer {
             if (connections.proxies().isProxy(socket)) {
                 awaitHeader(channel, socket);
             } else {
-                // The handler only rejects a header, so that the log explains why a load balancer does not work.
+                // This peer is not a trusted load balancer. The handler only rejects a PROXY protocol header from it,
+                // so that the log explains why a load balancer that is not configured as trusted does not work.
                 channel.pipeline().addLast(proxyHandler(socket, same -> {}));
                 enter(new Connection(channel, socket, false));
             }
@@ -213,7 +214,7 @@ public final class StreamServer {
      * @param peer the peer, as reported by a trusted proxy if there is one
      */
     public void adopt(Channel channel, ConnectionPeer peer) {
-        if (channel.isActive()) { // A closed channel would never report its end to the stream.
+        if (channel.isActive()) { // A stream on a closed channel would never learn that it has ended.
             channel.config().setWriteBufferWaterMark(initializer.limits.waterMark());
             initializer.enter(new Connection(channel, peer, true));
         }
