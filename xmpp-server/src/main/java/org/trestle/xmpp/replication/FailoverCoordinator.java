@@ -122,7 +122,10 @@ public final class FailoverCoordinator implements Directory.Listener {
         boolean isAssignedHere = after.node().equals(cluster.self());
         if (wasHere && endpoints.get(before.session()) instanceof ClientSession session) {
             session.suspend();
-            session.dropConnection(); // The connection is dropped without a stream error, which would make the client forget its resumption ID. If this node has recovered from fencing and the session is assigned to it again, the local session is kept and takes the place of a replica.
+            // No stream error is sent, because it would make the client forget its resumption ID.
+            session.dropConnection();
+            // If this node has recovered from fencing and the session is assigned to it again, the local session is
+            // kept and takes the place of a replica.
             if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
                 session.onLoop(session::closeAfterMigration);
             }

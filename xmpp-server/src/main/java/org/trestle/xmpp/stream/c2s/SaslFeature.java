@@ -246,8 +246,9 @@ final class SaslFeature implements StreamFeature {
         }
         stream.count(Event.AUTHENTICATION_FAILED);
         Element.Builder text = Element.of("text", Namespaces.SASL).text(failed.text());
-        if (failed.cause()
-                != LoginRefusal.TOKEN) { // Clients that log in with a token recognize the text element only if it has no attributes, so xml:lang is omitted for them.
+        // Clients that log in with a token recognize the text element only if it has no attributes, so xml:lang is
+        // omitted for them.
+        if (failed.cause() != LoginRefusal.TOKEN) {
             text.attribute(new Attribute(Namespaces.XML, "lang", "en"));
         }
         Element failure = Element.of("failure", Namespaces.SASL)
