@@ -62,7 +62,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
                 }
                 return new AccountStatus((flags & DISABLED) != 0, expiry);
             });
-        } catch (UnreadableException isBlocked) {
+        } catch (UnreadableException unreadable) {
             return new AccountStatus(true, null);
         }
     }

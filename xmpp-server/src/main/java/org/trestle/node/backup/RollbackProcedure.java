@@ -109,12 +109,12 @@ final class RollbackProcedure {
             BackupFile file,
             boolean running,
             Predicate<String> guests,
-            ChunkedChange.Precondition requireAllMembers)
+            ChunkedChange.Precondition precondition)
             throws ConsoleException, IOException {
         Tables tables = cluster.tables();
         boolean tracksDeletions = true;
         for (int round = 0; round < MAX_PASSES; round++) {
-            ChunkedChange change = new ChunkedChange(tables, running, requireAllMembers);
+            ChunkedChange change = new ChunkedChange(tables, running, precondition);
             BackupDiff differences = new BackupDiff(tables.image(), running, guests, change::add);
             int total = file.read(backup -> {
                 differences.find(backup);

@@ -158,9 +158,9 @@ public final class ConsoleServer implements AutoCloseable {
             ConsoleFrames.send(channel, ConsoleFrames.EXIT, new byte[] {(byte) run(invocation, terminal)});
         } catch (IOException gone) {
             log.debug("console: the client disconnected before the command ended: {}", gone.getMessage());
-        } catch (RuntimeException isAuthorized) {
+        } catch (RuntimeException unexpected) {
             // This is the last handler on the thread. The command fails, and the console keeps running.
-            log.error("console: a command failed unexpectedly", isAuthorized);
+            log.error("console: a command failed unexpectedly", unexpected);
         } finally {
             open.remove(channel);
             reserve.acquire();

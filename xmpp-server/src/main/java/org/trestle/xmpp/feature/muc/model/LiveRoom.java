@@ -218,11 +218,11 @@ public final class LiveRoom {
      * Records a message in log order. Returns false if it is a duplicate, which can happen after its session has
      * resumed on another node.
      */
-    public boolean recordMessage(GroupMessage recordMessage, int number) {
-        return !occupantIndex.bySession.containsKey(recordMessage.session())
+    public boolean recordMessage(GroupMessage message, int number) {
+        return !occupantIndex.bySession.containsKey(message.session())
                 || recentMessages
-                        .computeIfAbsent(recordMessage.session(), who -> new RecentMessages())
-                        .isNew(number, recordMessage.id(), recordMessage.content());
+                        .computeIfAbsent(message.session(), who -> new RecentMessages())
+                        .isNew(number, message.id(), message.content());
     }
 
     /** Records that an occupant's session has resumed on another node. */
@@ -269,9 +269,9 @@ public final class LiveRoom {
      * keeps its configured length. It returns at most two. Successive calls rotate through the excess rows, so that
      * messages which are in flight at the same time do not all delete the same row.
      */
-    public List<String> surplus(int addHistoryKey) {
+    public List<String> surplus(int maxMessages) {
         synchronized (historyKeys) {
-            int more = historyKeys.size() - Math.max(0, addHistoryKey - 1);
+            int more = historyKeys.size() - Math.max(0, maxMessages - 1);
             List<String> keySuffixes = new ArrayList<>();
             for (int i = 0; i < Math.min(2, more); i++) {
                 keySuffixes.add(historyKeys.get(Math.floorMod(surplus++, more)));

@@ -347,7 +347,7 @@ public final class RoomPresenceHandler {
     }
 
     /** Returns the unavailable presence for a client that wrongly believes it is in a room (XEP-0045 7.2.1). */
-    static Presence gone(FullJid withRuleAffiliation, Jid recipient) {
+    static Presence gone(FullJid occupant, Jid recipient) {
         Element item = Element.of("item", MucElements.USER)
                 .attribute("affiliation", Affiliation.NONE.value())
                 .attribute("role", Role.NONE.value())
@@ -355,7 +355,7 @@ public final class RoomPresenceHandler {
                 .build();
         return Presence.of(
                 Presence.Type.UNAVAILABLE,
-                withRuleAffiliation,
+                occupant,
                 recipient,
                 MucElements.user(item, List.of(110, 307, 333), null));
     }
