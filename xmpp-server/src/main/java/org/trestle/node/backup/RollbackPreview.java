@@ -63,7 +63,9 @@ final class RollbackPreview {
     void count(Change.Op op) {
         if (BackupTables.isPreservedOnRollback(op.table())
                 && BackupTables.owner(op.table(), op.key()).isEmpty()) {
-            return; // Tombstones and room history are not counted, because they change only together with a row that is counted.
+            // Tombstones and room history are not counted, because they change only together with a row that is
+            // counted.
+            return;
         }
         Counts kind = counts.computeIfAbsent(KINDS.getOrDefault(op.table(), OTHERS), none -> new Counts());
         if (op.delete()) {

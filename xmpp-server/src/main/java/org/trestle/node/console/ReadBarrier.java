@@ -40,7 +40,8 @@ public final class ReadBarrier {
                 .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
                 .sorted()
                 .toList();
-        int others = status.peers().size() / 2; // This node and the most recently heard peers form a majority, so the oldest of those contacts gives the age.
+        // This node and the most recently heard peers form a majority, so the oldest of those contacts gives the age.
+        int others = status.peers().size() / 2;
         return others == 0 || lastContacts.size() < others
                 ? ""
                 : ", from " + DurationText.format(lastContacts.get(others - 1)) + " ago";

@@ -87,7 +87,9 @@ public final class IdentityLoader {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            locked.key(); // If the operator's key is encrypted, this call throws an error that says so. That error is the more useful one, because the node's file of the same name was then not a decrypted copy of this key.
+            // If the operator's key is encrypted, this call throws an error that says so. That error is the more useful
+            // one, because the node's file of the same name was then not a decrypted copy of this key.
+            locked.key();
             throw unusable;
         }
     }

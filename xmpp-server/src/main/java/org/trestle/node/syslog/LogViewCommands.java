@@ -133,7 +133,8 @@ final class LogViewCommands {
             } else {
                 StringBuilder text = new StringBuilder();
                 newLines.lines().forEach(line -> text.append(line).append('\n'));
-                request.terminal().live(text.toString()); // The text is sent even if it is empty, because the write detects that the operator has disconnected.
+                // The text is sent even if it is empty, because the write detects that the operator has disconnected.
+                request.terminal().live(text.toString());
             }
             if (System.nanoTime() - end >= 0
                     || Thread.currentThread().isInterrupted()

@@ -70,8 +70,7 @@ final class IqDispatcher {
             }
             // The sender is still resumed after this pause: a response from another thread does so in a later task of
             // this loop.
-            requester.pauseReading(
-                    answered);
+            requester.pauseReading(answered);
         }
     }
 

@@ -63,7 +63,9 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     public void nodeUp(NodeId node, String name, long epoch) {
         EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            own = run; // This node is not serving yet when it applies the start of its own epoch, so serving(true) records the entry later.
+            // This node is not serving yet when it applies the start of its own epoch, so serving(true) records the
+            // entry later.
+            own = run;
         }
         if (begun && cluster.serving()) {
             journal.accept(run);

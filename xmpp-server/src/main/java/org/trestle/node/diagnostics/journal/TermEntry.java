@@ -32,7 +32,8 @@ record TermEntry(
 
     @Override
     public String key() {
-        return KIND + " " + term + " " + leader; // The key includes the leader, because term numbers restart at one when a node starts a new cluster.
+        // The key includes the leader, because term numbers restart at one when a node starts a new cluster.
+        return KIND + " " + term + " " + leader;
     }
 
     @Override

@@ -133,7 +133,9 @@ final class RelayFindings {
                 .ifPresent(
                         refusals -> found.add(
                                 new Finding(
-                                        Layer.SERVICE, // This layer lists the finding before the permanent warnings about certificates, because a client is failing now.
+                                        // This layer lists the finding before the permanent warnings about
+                                        // certificates, because a client is failing now.
+                                        Layer.SERVICE,
                                         Set.of(),
                                         "the relay of " + name + " has refused credentials (error 401, "
                                                 + refusals.activity().label() + "), "

@@ -209,8 +209,9 @@ final class EdgeLink {
                     parts.store().names(),
                     parts.credentials().get());
             boolean changed = !source.equals(sentPolicy);
-            sentPolicy =
-                    source; // The new value is stored even if it is equal, so that the next comparison finds the same credential snapshot instance and is fast.
+            // The new value is stored even if it is equal, so that the next comparison finds the same credential
+            // snapshot instance and is fast.
+            sentPolicy = source;
             if (changed) {
                 send(new ControlMessage.Configure(new EdgePolicy(
                         source.members(),

@@ -76,7 +76,8 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
         connection.setInstanceFollowRedirects(false);
         connection.setRequestMethod("POST");
         connection.setDoOutput(true);
-        connection.setFixedLengthStreamingMode(body.length); // Streaming mode also keeps the JDK from repeating the POST automatically.
+        // Streaming mode also keeps the JDK from repeating the POST automatically.
+        connection.setFixedLengthStreamingMode(body.length);
         connection.setRequestProperty("Content-Type", "application/json");
         connection.setRequestProperty("Accept", "*/*");
         String credentials = url.credentials();

@@ -79,11 +79,7 @@ final class RoomMessageHandler {
             store.limits().checkSubject(live, sender.jid(), content);
             // Rewriting the sender's occupant row makes this change conflict with any concurrent change to that
             // occupant.
-            store.put(
-                    change,
-                    live,
-                    sender,
-                    sender.version());
+            store.put(change, live, sender, sender.version());
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();

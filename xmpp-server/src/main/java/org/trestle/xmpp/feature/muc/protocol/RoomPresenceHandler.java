@@ -354,10 +354,7 @@ public final class RoomPresenceHandler {
                 .child("reason", "you are not in this room; join it again")
                 .build();
         return Presence.of(
-                Presence.Type.UNAVAILABLE,
-                occupant,
-                recipient,
-                MucElements.user(item, List.of(110, 307, 333), null));
+                Presence.Type.UNAVAILABLE, occupant, recipient, MucElements.user(item, List.of(110, 307, 333), null));
     }
 
     static StanzaError notAnOccupant() {

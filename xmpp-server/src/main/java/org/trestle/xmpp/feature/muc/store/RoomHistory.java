@@ -122,8 +122,7 @@ public final class RoomHistory {
             return true;
         }
         // If the sender's JID was not stored, the room's JID is used, to which the rules grant no privileges.
-        Jid sender =
-                stored.sender().isEmpty() ? room : Jid.of(stored.sender());
+        Jid sender = stored.sender().isEmpty() ? room : Jid.of(stored.sender());
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
 
