@@ -217,6 +217,7 @@ export class Call extends EventTarget {
     const {client, people, own, network} = this, stay = this.#stay;
     this.media?.close();
     this.media = createMedia({client, people, own, network, callJid: this.admission.call, ownJid: this.#ownJid,
+      session: joined?.parentElement?.getAttribute('session') ?? '',
       refresh: () => this.#refreshRelays(), changed: () => this.#changed(), rejoin: () => stay === this.#stay && this.rejoin()});
     this.#joining?.finish();
     this.chat.resend();

@@ -6,6 +6,7 @@ import {MeshMedia} from './mesh.js';
  * @property {import('./client.js').Client} client
  * @property {string} callJid
  * @property {string} ownJid the local participant's JID in the call
+ * @property {string} session identifies the local participant's stay, which a rejoin ends
  * @property {ReadonlyMap<string, import('./call.js').Person>} people the other participants, by their JID in the call
  * @property {import('./devices.js').Devices} own
  * @property {RTCConfiguration} network the relays and the transport policy

@@ -9,6 +9,11 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * on the bridge's event loop and must not block.
  */
 public interface CallMedia {
+    /** Returns whether the media server has reached its limit of participants in all calls together. */
+    default boolean isSaturated() {
+        return false;
+    }
+
     /** Called after a participant has received the list of participants. */
     default void joined(CallParticipant participant) {}
 

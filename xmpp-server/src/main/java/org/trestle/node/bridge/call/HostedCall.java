@@ -137,7 +137,7 @@ public final class HostedCall {
     }
 
     boolean isFull() {
-        return participants.size() >= capacity;
+        return participants.size() >= capacity || media.isSaturated();
     }
 
     /** Returns whether the owner has removed this account. The nodes know too, but may already have issued a ticket. */

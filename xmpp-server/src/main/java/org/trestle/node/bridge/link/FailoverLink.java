@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -139,7 +140,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
     }
 
     @Override
-    public CompletionStage<Iq> ask(Iq.Type type, Element request) {
+    public CompletionStage<Iq> ask(Jid from, Iq.Type type, Element request) {
         if (sending == null) {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));
         }
@@ -150,7 +151,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
                 () -> answer.completeExceptionally(new TimeoutException("the node did not answer")),
                 ANSWER_TIMEOUT.toMillis(),
                 TimeUnit.MILLISECONDS);
-        send(Iq.of(type, domain(), server, id, request));
+        send(Iq.of(type, from, server, id, request));
         return answer.whenComplete((done, failure) -> {
             requests.remove(id);
             timeout.cancel(false);

@@ -2,6 +2,7 @@ package org.trestle.node.bridge.link;
 
 import java.util.concurrent.CompletionStage;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -18,5 +19,10 @@ public interface ServerLink {
      * Sends a request to the server itself. The stage completes with the result or the error stanza, and fails if the
      * bridge is not connected or no answer arrives within a few seconds.
      */
-    CompletionStage<Iq> ask(Iq.Type type, Element request);
+    default CompletionStage<Iq> ask(Iq.Type type, Element request) {
+        return ask(domain(), type, request);
+    }
+
+    /** Sends a request to the server from a JID in the bridge's domain. */
+    CompletionStage<Iq> ask(Jid from, Iq.Type type, Element request);
 }

@@ -144,7 +144,7 @@ final class ScriptedCall implements ServerLink {
     }
 
     @Override
-    public CompletionStage<Iq> ask(Iq.Type type, Element request) {
+    public CompletionStage<Iq> ask(Jid from, Iq.Type type, Element request) {
         if (!connected) {
             return CompletableFuture.failedFuture(new IllegalStateException("no node is connected"));
         }
