@@ -54,8 +54,9 @@ final class CallsIT {
             }
             cluster.form();
             NodeProcess first = cluster.node(1);
-            try (BridgeProcess host = new BridgeProcess(first, "bridge1", "", List.of());
-                    BridgeProcess spare = new BridgeProcess(first, "bridge2", "", List.of())) {
+            try (BridgeProcess host = new BridgeProcess(first, "bridge1", "trestle.bridge.media = mesh", List.of());
+                    BridgeProcess spare =
+                            new BridgeProcess(first, "bridge2", "trestle.bridge.media = mesh", List.of())) {
                 host.start();
                 spare.start();
                 cluster.addUser("ann", "pässword of Ann");

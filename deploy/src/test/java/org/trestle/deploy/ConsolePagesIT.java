@@ -51,7 +51,7 @@ final class ConsolePagesIT {
                         .makeInstant();
             }
             try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk");
-                    BridgeProcess host = new BridgeProcess(node, "host", "", List.of());
+                    BridgeProcess host = new BridgeProcess(node, "host", "trestle.bridge.media = mesh", List.of());
                     TestComponent bridge = TestComponent.connect(cluster.components(1), "cb1.trestle.test", secret)) {
                 List<String> steps = PageScript.run(
                         "console.mjs",

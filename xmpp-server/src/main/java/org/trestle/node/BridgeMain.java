@@ -48,7 +48,7 @@ public final class BridgeMain {
             }
             Options options = ConfigFile.read(file);
             Logs.set(NodeConfig.Log.read(options));
-            BridgeService bridge = new BridgeService(BridgeConfig.read(options));
+            BridgeService bridge = new BridgeService(BridgeConfig.read(options), defaultData(file));
             String warning = SecretFileCheck.warning(file);
             if (warning != null) {
                 log.warn("{}", warning);
@@ -62,6 +62,12 @@ public final class BridgeMain {
             Thread.currentThread().interrupt();
             return 1;
         }
+    }
+
+    /** The systemd unit provides a runtime directory, because it makes the rest of the file system read-only. */
+    private static Path defaultData(Path config) {
+        String runtime = System.getenv("RUNTIME_DIRECTORY");
+        return runtime == null ? config.toAbsolutePath().resolveSibling(".").normalize() : Path.of(runtime);
     }
 
     private static void serve(BridgeService bridge) throws InterruptedException {

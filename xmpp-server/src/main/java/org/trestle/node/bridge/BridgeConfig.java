@@ -1,5 +1,6 @@
 package org.trestle.node.bridge;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +15,29 @@ import org.trestle.node.config.Options;
  * @param domain the bridge's component domain
  * @param nodes the component ports of the nodes, in order of preference
  * @param fingerprints the trusted node certificates, as lower-case hexadecimal SHA-256 hashes
+ * @param janus the Janus program
+ * @param participants the maximum number of participants in a call through Janus
+ * @param data the directory for generated files, or null for the default
  */
 public record BridgeConfig(
-        @Nullable String domain, @Nullable String secret, List<NodeAddress> nodes, List<String> fingerprints) {
+        @Nullable String domain,
+        @Nullable String secret,
+        List<NodeAddress> nodes,
+        List<String> fingerprints,
+        MediaChoice media,
+        Path janus,
+        int participants,
+        @Nullable Path data) {
+    /** How the bridge carries media. {@code AUTO} is Janus if it can run on this host, and the mesh otherwise. */
+    public enum MediaChoice {
+        AUTO,
+        JANUS,
+        MESH
+    }
+
+    /** A larger call would exceed the size limit for the session description of a receiving connection. */
+    private static final int MAX_PARTICIPANTS = 40;
+
     private static final int COMPONENT_PORT = 5223;
     private static final String DOMAIN = "the call bridge's name followed by the XMPP domain, such as cb1.example.com";
     private static final String NODES =
@@ -34,7 +55,11 @@ public record BridgeConfig(
                 domain(options),
                 options.textOrNull("trestle.bridge.secret"),
                 nodes.stream().distinct().toList(),
-                options.list("trestle.bridge.fingerprints", FINGERPRINTS, BridgeConfig::fingerprint));
+                options.list("trestle.bridge.fingerprints", FINGERPRINTS, BridgeConfig::fingerprint),
+                options.choice("trestle.bridge.media", MediaChoice.class),
+                options.path("trestle.bridge.janus"),
+                options.count("trestle.bridge.participants", 2, MAX_PARTICIPANTS),
+                options.pathOrNull("trestle.bridge.data"));
     }
 
     private static String fingerprint(String text) {

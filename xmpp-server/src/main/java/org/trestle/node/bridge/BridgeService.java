@@ -5,17 +5,26 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.node.bridge.BridgeConfig.MediaChoice;
 import org.trestle.node.bridge.call.CallRegistry;
 import org.trestle.node.bridge.call.CallStanzaHandler;
 import org.trestle.node.bridge.call.MediaBackend;
+import org.trestle.node.bridge.janus.JanusService;
+import org.trestle.node.bridge.janus.process.JanusInstallation;
+import org.trestle.node.bridge.janus.process.SystemJanusCheck;
 import org.trestle.node.bridge.link.FailoverLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
 import org.trestle.node.config.ConfigurationException;
@@ -25,7 +34,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
-/** Assembles and runs the packaged call bridge. It keeps nothing on disk: after a restart, the participants rejoin. */
+/** Assembles and runs the packaged call bridge. It keeps no state on disk: after a restart, the participants rejoin. */
 public final class BridgeService implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(BridgeService.class);
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(500);
@@ -35,17 +44,20 @@ public final class BridgeService implements AutoCloseable {
     private final EventLoop loop;
     private final ExecutorService resolver;
     private final FailoverLink link;
+    private final @Nullable JanusService janus;
     private final MediaBackend media;
     private final CallRegistry calls;
-    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> accepted = new CompletableFuture<>();
 
-    public BridgeService(BridgeConfig config) throws ConfigurationException {
+    /** @param defaultData the directory for generated files, unless the configuration names one */
+    public BridgeService(BridgeConfig config, Path defaultData) throws ConfigurationException {
         String domain = config.domain();
         String secret = config.secret();
         if (domain == null || secret == null) {
             throw new ConfigurationException("trestle.bridge.domain or trestle.bridge.secret is not set; "
                     + "\"trestle bridge init\" on a node writes a complete configuration");
         }
+        JanusInstallation installation = findJanus(config);
         group = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("bridge"), NioIoHandler.newFactory());
         loop = group.next();
         resolver = Executors.newFixedThreadPool(2, new DefaultThreadFactory("bridge-resolver", true));
@@ -53,16 +65,65 @@ public final class BridgeService implements AutoCloseable {
                 new FailoverLink.Settings(
                         DomainJid.of(domain), secret, config.nodes(), config.fingerprints(), resolver),
                 loop);
-        media = new MeshBackend();
+        MediaBackend mesh = new MeshBackend();
+        if (installation == null) {
+            janus = null;
+            media = mesh;
+        } else {
+            Path directory =
+                    Objects.requireNonNullElse(config.data(), defaultData).resolve("janus-" + domain);
+            MediaBackend fallback = config.media() == MediaChoice.AUTO ? mesh : null;
+            try {
+                janus = new JanusService(
+                        new JanusService.Settings(installation, directory, config.participants(), fallback),
+                        link,
+                        loop);
+            } catch (IOException failure) {
+                throw new ConfigurationException("Janus cannot be set up: " + failure.getMessage());
+            }
+            media = janus.backend();
+        }
         calls = new CallRegistry(link, secret, media, System::nanoTime);
     }
 
-    /** Starts to connect. The stage completes when the cluster has first accepted the bridge as a host of spaces. */
+    /** Returns the Janus to run, or null for the mesh. */
+    private static @Nullable JanusInstallation findJanus(BridgeConfig config) throws ConfigurationException {
+        String warning = Files.exists(config.janus()) ? SystemJanusCheck.warning(Path.of("/proc/net")) : null;
+        if (warning != null) {
+            log.warn("{}", warning);
+        }
+        if (config.media() == MediaChoice.MESH) {
+            return null;
+        }
+        try {
+            JanusInstallation installation = JanusInstallation.locate(config.janus());
+            if (config.media() == MediaChoice.AUTO && !JanusInstallation.hasUsableAddress()) {
+                throw new IOException("it needs an IPv4 address on an interface other than loopback");
+            }
+            return installation;
+        } catch (IOException unusable) {
+            if (config.media() == MediaChoice.JANUS) {
+                throw new ConfigurationException("trestle.bridge.media is janus, but " + unusable.getMessage());
+            }
+            log.info("calls are limited to the mesh, because Janus is unavailable: {}", unusable.getMessage());
+            return null;
+        }
+    }
+
+    /** Starts to connect. The stage completes when the cluster has accepted the bridge and the media server is ready. */
     public CompletionStage<Void> start() {
+        CompletionStage<Void> mediaReady = janus == null ? CompletableFuture.completedFuture(null) : janus.start();
         loop.execute(() -> link.start(new CallStanzaHandler(calls)::handle, this::heartbeat));
         long interval = HEARTBEAT_INTERVAL.toMillis();
         loop.scheduleWithFixedDelay(this::heartbeat, interval, interval, TimeUnit.MILLISECONDS);
-        return ready;
+        return accepted.runAfterBothAsync(
+                mediaReady,
+                () -> log.info(
+                        "READY call bridge {}: media mode {}, up to {} participants per call",
+                        link.domain(),
+                        media.mode(),
+                        media.capacity()),
+                loop);
     }
 
     /**
@@ -76,13 +137,7 @@ public final class BridgeService implements AutoCloseable {
     private void answered(Iq answer) {
         Element error = answer.child("error", Namespaces.CLIENT);
         if (error == null) {
-            if (ready.complete(null)) {
-                log.info(
-                        "READY call bridge {}: media mode {}, up to {} participants per call",
-                        link.domain(),
-                        media.mode(),
-                        media.capacity());
-            }
+            accepted.complete(null);
         } else if (error.child(Condition.SERVICE_UNAVAILABLE.elementName(), Namespaces.STANZA_ERRORS) != null) {
             link.abandonNode("the node runs a release without spaces; upgrade it");
         } else {
@@ -98,6 +153,9 @@ public final class BridgeService implements AutoCloseable {
             link.close();
             media.close();
         });
+        if (janus != null) {
+            janus.close();
+        }
         resolver.shutdownNow();
         group.shutdownGracefully(0, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .awaitUninterruptibly(STOP_TIMEOUT.toMillis());

@@ -1,0 +1,142 @@
+package org.trestle.node.bridge.janus;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.bridge.call.CallMedia;
+import org.trestle.node.bridge.call.CallParticipant;
+import org.trestle.node.bridge.call.HostedCall;
+import org.trestle.node.bridge.janus.JanusBackend.Instance;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** The media of one call: a VideoRoom in which every participant publishes and subscribes. Confined to the event loop. */
+final class JanusRoom implements CallMedia {
+    /** The limit for the three simulcast layers of one publisher together. */
+    private static final int MAX_BITS_PER_SECOND = 2_500_000;
+
+    final JanusBackend backend;
+    final HostedCall call;
+    final int capacity;
+
+    /** The room's ID in Janus. It is not the call's ID, because a call can reopen before its room is destroyed. */
+    final String id = UUID.randomUUID().toString();
+
+    /** The participants by the ID of their stay, which is also the ID of their feed in Janus. */
+    private final Map<String, JanusParticipant> participants = new LinkedHashMap<>();
+
+    private @Nullable CompletionStage<Instance> created;
+
+    JanusRoom(JanusBackend backend, HostedCall call, int capacity) {
+        this.backend = backend;
+        this.call = call;
+        this.capacity = capacity;
+    }
+
+    /** Creates the room if it does not exist yet, and returns the Janus that has it. */
+    CompletionStage<Instance> create() {
+        if (created == null || created.toCompletableFuture().isCompletedExceptionally()) {
+            // A participant who rejoins publishes again before Janus has removed the earlier feed.
+            Map<String, ?> request = Map.of(
+                    "request",
+                    "create",
+                    "room",
+                    id,
+                    "is_private",
+                    true,
+                    "publishers",
+                    2 * capacity,
+                    "bitrate",
+                    MAX_BITS_PER_SECOND,
+                    "audiocodec",
+                    "opus",
+                    "videocodec",
+                    "vp8",
+                    "opus_fec",
+                    true);
+            created = backend.instance()
+                    .thenCompose(janus -> janus.control().message(request).thenApply(done -> janus));
+        }
+        return created;
+    }
+
+    /** Forgets the room of a Janus that is gone, and makes the participants who used it rejoin. */
+    void reset() {
+        created = null;
+        List.copyOf(participants.values()).forEach(JanusParticipant::janusLost);
+    }
+
+    boolean hasFeed(String feed) {
+        return participants.containsKey(feed);
+    }
+
+    int size() {
+        return participants.size();
+    }
+
+    /** Returns the participants whose media reaches Janus. Only their feeds can be subscribed to. */
+    List<CallParticipant> publishers() {
+        return participants.values().stream()
+                .filter(JanusParticipant::isPublishing)
+                .map(participant -> participant.participant)
+                .toList();
+    }
+
+    void publishersChanged() {
+        List.copyOf(participants.values()).forEach(JanusParticipant::updateSubscription);
+    }
+
+    @Override
+    public boolean isSaturated() {
+        return backend.isSaturated();
+    }
+
+    @Override
+    public void joined(CallParticipant participant) {
+        participants.put(participant.session(), new JanusParticipant(this, participant));
+    }
+
+    @Override
+    public void updated(CallParticipant participant) {
+        JanusParticipant updated = participants.get(participant.session());
+        if (updated != null) {
+            updated.enforceMute();
+            publishersChanged(); // A shared screen needs other layers than a camera.
+        }
+    }
+
+    @Override
+    public void left(CallParticipant participant) {
+        JanusParticipant left = participants.remove(participant.session());
+        if (left != null) {
+            left.close();
+        }
+    }
+
+    @Override
+    public void request(HostedCall call, CallParticipant from, Iq request) {
+        Element element = JanusParticipant.requestOf(request);
+        JanusParticipant sender = participants.get(from.session());
+        if (element == null || sender == null) {
+            call.refuse(request, StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+        } else if (!from.session().equals(element.attribute("session"))) {
+            call.refuse(request, StanzaError.of(Condition.CONFLICT, "this request belongs to an earlier stay"));
+        } else {
+            sender.handle(request, element);
+        }
+    }
+
+    @Override
+    public void close() {
+        backend.closed(this);
+        if (created != null) {
+            // This fails only if Janus is gone, and the room with it.
+            created.thenCompose(janus -> janus.control().message(Map.of("request", "destroy", "room", id)));
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.node.bridge.janus.process;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The files of an installed Janus that the bridge uses.
+ *
+ * @param setpriv the util-linux program that makes the kernel kill Janus when the bridge dies
+ */
+public record JanusInstallation(Path program, Path videoRoom, Path webSockets, Path setpriv) {
+    /** Finds the modules below the program's prefix. The exception's message says what is missing. */
+    public static JanusInstallation locate(Path program) throws IOException {
+        if (!Files.isExecutable(program)) {
+            throw new IOException(program + " does not exist; install it with \"apt install janus\"");
+        }
+        Path real = program.toRealPath();
+        List<Path> libraries = new ArrayList<>();
+        for (String name : List.of("../lib", "../lib64")) {
+            Path library = real.resolveSibling(name).normalize();
+            if (Files.isDirectory(library)) {
+                libraries.add(library);
+                try (Stream<Path> multiarch = Files.list(library)) {
+                    multiarch.sorted().forEach(libraries::add);
+                }
+            }
+        }
+        return new JanusInstallation(
+                real,
+                find(libraries, "janus/plugins/libjanus_videoroom.so", "install Janus with its VideoRoom plugin"),
+                find(libraries, "janus/transports/libjanus_websockets.so", "install Janus with WebSocket support"),
+                find(List.of(Path.of("/usr/bin"), Path.of("/bin")), "setpriv", "install util-linux"));
+    }
+
+    private static Path find(List<Path> directories, String file, String remedy) throws IOException {
+        return directories.stream()
+                .map(directory -> directory.resolve(file))
+                .filter(Files::isRegularFile)
+                .findFirst()
+                .orElseThrow(() -> new IOException(file + " was not found; " + remedy));
+    }
+
+    /** Returns whether Janus can gather candidates on this host. It skips loopback interfaces. */
+    public static boolean hasUsableAddress() throws IOException {
+        for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
+            if (each.isUp() && !each.isLoopback() && each.inetAddresses().anyMatch(Inet4Address.class::isInstance)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,197 @@
+package org.trestle.node.bridge.janus.process;
+
+import io.netty.channel.EventLoop;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.node.bridge.janus.api.JanusSession;
+import org.trestle.node.bridge.janus.api.JanusSocket;
+
+/**
+ * Runs Janus, and replaces it when it exits or its session ends. Each process gets a new port and secret, so nothing that an
+ * earlier one leaves behind can block it. The kernel kills Janus when the thread that started it ends, so one thread starts
+ * all processes and lives as long as the bridge.
+ */
+public final class JanusSupervisor implements AutoCloseable {
+    /** Receives the outcome of each start, on the event loop. */
+    public interface Listener {
+        /** Janus is ready. The session is closed when the process ends. */
+        void started(JanusSession session);
+
+        /** Janus did not become ready, and will be started again. */
+        void failedToStart();
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(JanusSupervisor.class);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration CONNECT_INTERVAL = Duration.ofMillis(25);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The delay between starts doubles while processes end sooner than {@link #STABLE_AFTER}. */
+    private static final long MIN_DELAY_MILLIS = 50;
+
+    private static final long MAX_DELAY_MILLIS = 30_000;
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(5);
+    private static final int REPORTED_LINES = 5;
+
+    private final JanusConfigWriter config;
+    private final EventLoop loop;
+    private final Listener listener;
+    private final Thread thread = new Thread(this::supervise, "janus");
+    private volatile @Nullable Process process;
+    private final CountDownLatch stopping = new CountDownLatch(1);
+
+    public JanusSupervisor(JanusConfigWriter config, EventLoop loop, Listener listener) {
+        this.config = config;
+        this.loop = loop;
+        this.listener = listener;
+    }
+
+    public void start() {
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void supervise() {
+        long delayMillis = MIN_DELAY_MILLIS;
+        try {
+            while (!isStopped()) {
+                long startNanos = System.nanoTime();
+                CompletableFuture<JanusSession> session = new CompletableFuture<>();
+                String outcome = runOnce(session);
+                if (isStopped()) {
+                    return;
+                }
+                loop.execute(() -> report(session, outcome));
+                boolean stable = !session.isCompletedExceptionally()
+                        && session.isDone()
+                        && System.nanoTime() - startNanos > STABLE_AFTER.toNanos();
+                delayMillis = stable ? MIN_DELAY_MILLIS : Math.min(2 * delayMillis, MAX_DELAY_MILLIS);
+                if (stopping.await(delayMillis, TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void report(CompletableFuture<JanusSession> session, String outcome) {
+        if (session.cancel(false)) {
+            log.error("Janus did not start, and will be started again: {}", outcome);
+            listener.failedToStart();
+        } else {
+            log.warn("Janus has stopped and is being restarted; its participants rejoin: {}", outcome);
+            session.join().close("it has exited");
+        }
+    }
+
+    /** Runs one process until it exits, and describes its end. */
+    private String runOnce(CompletableFuture<JanusSession> session) throws InterruptedException {
+        Process janus = null;
+        try {
+            InetSocketAddress control = freeLoopbackPort();
+            String secret = UUID.randomUUID().toString();
+            ProcessBuilder builder = new ProcessBuilder(config.write(control, secret)).redirectErrorStream(true);
+            builder.environment().clear(); // With http_proxy set, Janus would ask a proxy for its TURN credentials.
+            Process started = builder.start();
+            process = janus = started;
+            if (isStopped()) {
+                return "the bridge is stopping";
+            }
+            loop.execute(() -> {
+                loop.schedule(() -> killIfNotReady(started, session), START_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                connect(started, control, secret, session);
+            });
+            String output = readOutput(janus);
+            return "exit status " + janus.waitFor() + (output.isEmpty() ? "" : "; last output: " + output);
+        } catch (IOException failure) {
+            return failure.toString();
+        } finally {
+            if (janus != null) {
+                janus.destroyForcibly();
+            }
+        }
+    }
+
+    private static void killIfNotReady(Process janus, CompletableFuture<JanusSession> session) {
+        if (!session.isDone()) {
+            log.warn("Janus did not open its control port within {} s", START_TIMEOUT.toSeconds());
+            janus.toHandle().destroyForcibly();
+        }
+    }
+
+    private void connect(
+            Process janus, InetSocketAddress control, String secret, CompletableFuture<JanusSession> result) {
+        if (isStopped() || !janus.isAlive()) {
+            return;
+        }
+        JanusSocket.connect(loop, control, secret).whenComplete((session, failure) -> {
+            if (failure != null) {
+                loop.schedule(
+                        () -> connect(janus, control, secret, result),
+                        CONNECT_INTERVAL.toMillis(),
+                        TimeUnit.MILLISECONDS);
+            } else if (result.complete(session)) {
+                log.info("Janus is running as process {}, with its control port at {}", janus.pid(), control.getPort());
+                session.closed().thenAccept(reason -> {
+                    if (!isStopped() && janus.isAlive()) {
+                        log.warn("replacing Janus, because {}", reason);
+                        janus.toHandle().destroyForcibly();
+                    }
+                });
+                listener.started(session);
+            }
+        });
+    }
+
+    /** Janus reports ordinary races between participants as errors, so its output is logged only at debug level. */
+    private static String readOutput(Process janus) throws IOException {
+        Deque<String> last = new ArrayDeque<>();
+        try (BufferedReader output = janus.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = output.readLine(); line != null; line = output.readLine()) {
+                log.debug("Janus: {}", line);
+                if (!line.isBlank() && last.add(line.strip()) && last.size() > REPORTED_LINES) {
+                    last.remove();
+                }
+            }
+        }
+        return String.join(" | ", last);
+    }
+
+    private static InetSocketAddress freeLoopbackPort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            return new InetSocketAddress(socket.getInetAddress(), socket.getLocalPort());
+        }
+    }
+
+    /** Kills Janus, which has no state to save, and waits briefly for its exit. Must not be called on the event loop. */
+    @Override
+    public void close() {
+        stopping.countDown();
+        Process janus = process;
+        if (janus != null) {
+            janus.toHandle().destroyForcibly();
+            janus.onExit()
+                    .completeOnTimeout(janus, STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
+    }
+
+    private boolean isStopped() {
+        return stopping.getCount() == 0;
+    }
+}
