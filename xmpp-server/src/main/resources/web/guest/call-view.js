@@ -1,6 +1,7 @@
-// The call view: a tile per participant, the controls and the speaking indicator.
+// The call view: a tile per participant, in a grid or around the active speaker, and the controls.
 import {button, deviceSelectors, deviceButton, icon, initials, videoElement, screenButton} from './controls.js';
 import {SidePanel} from './side-panel.js';
+import {gridTile, SpeakerTracker, speakerTiles} from './stage-layout.js';
 import {el, fill} from '../shared/dom.js';
 import {copy, toast} from '../shared/components.js';
 import {t} from '../shared/i18n.js';
@@ -11,7 +12,13 @@ import {t} from '../shared/i18n.js';
  * @typedef {{tile: HTMLElement, face: HTMLElement, who: HTMLElement, name: string, stream: MediaStream | null}} Tile
  */
 
-const SPEAKING_LEVEL = 0.02;
+const SPEAKING_LEVEL = 0.02, SAMPLE_MILLIS = 250;
+/** With this many participants or more, a call starts in the speaker view. */
+const MIN_SPEAKER_VIEW_PARTICIPANTS = 7;
+/** The gap between tiles, as in stage.css, and the width below which a tile gets a smaller caption. */
+const GAP_PIXELS = 8, SMALL_TILE_PIXELS = 160;
+/** Denser displays do not get larger video, because the difference is hardly visible. */
+const MAX_PIXEL_RATIO = 1.5;
 /** With this many participants or more, the local preview becomes a regular tile. */
 const MIN_GRID_PARTICIPANTS = 4;
 /** The delay in milliseconds before the reconnection notice appears. Failover usually finishes sooner. */
@@ -32,6 +39,13 @@ export class CallView {
   #own = el('figure', {class: 'tile own'});
   #locked = el('span', {class: 'locked', hidden: true}, icon('lock'), el('span', {class: 'label'}, t('join.locked')));
   #noticeTimer = 0;
+  #speakers = new SpeakerTracker();
+  /** The user's choice of the speaker view, or null if it depends on the call. @type {boolean | null} */
+  #speakerView = null;
+  #viewToggle = el('button', {class: 'toggle view', type: 'button', title: t('join.speaker-view'), onclick: () => this.#toggleView()},
+    icon('speaker-view'), el('span', {class: 'label'}, t('join.speaker-view')));
+  /** The nickname of the participant whose shared screen is featured. @type {string | undefined} */
+  #presenter;
 
   /**
    * @param {HTMLElement} page
@@ -52,7 +66,7 @@ export class CallView {
     this.#stage.append(this.#notice, this.alone, this.#own);
     const panel = new SidePanel(call, signal);
     fill(page, el('main', {class: 'call'},
-      el('header', {class: 'head'}, title, this.#locked, this.#link, panel.toggles),
+      el('header', {class: 'head'}, title, this.#locked, this.#link, this.#viewToggle, panel.toggles),
       el('div', {class: 'body'}, this.#stage, panel.element), this.#announcer, devices,
       el('footer', {class: 'controls'},
         deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal), screenButton(own, signal),
@@ -64,8 +78,14 @@ export class CallView {
     call.addEventListener('muted', () => toast(t('join.muted-by-owner')), {signal});
     own.addEventListener('video', () => this.#show(), {signal});
     own.addEventListener('speaker', () => { for (const {tile} of this.#tiles.values()) this.#useSpeaker(tile); }, {signal});
-    const timer = setInterval(() => this.#markSpeakers(), 250);
-    signal.addEventListener('abort', () => clearInterval(timer));
+    const timer = setInterval(() => this.#markSpeakers(), SAMPLE_MILLIS);
+    const resizes = new ResizeObserver(() => this.#arrange());
+    resizes.observe(this.#stage);
+    document.addEventListener('visibilitychange', () => this.#arrange(), {signal});
+    signal.addEventListener('abort', () => {
+      clearInterval(timer);
+      resizes.disconnect();
+    });
     this.#show();
   }
 
@@ -97,14 +117,52 @@ export class CallView {
       fill(this.#announcer, t('join.went', {name}));
     }
     for (const [jid, person] of people) this.#draw(this.#tiles.get(nicknameOf(jid)) ?? this.#add(jid, person), person, media?.remote(jid) ?? null);
-    const others = this.#tiles.size, many = others + 1 >= MIN_GRID_PARTICIPANTS;
-    this.#stage.className = `stage n${Math.max(1, many ? others + 1 : others)}${many ? ' many' : ''}`;
-    this.alone.hidden = others > 0;
+    this.alone.hidden = this.#tiles.size > 0;
+    this.#arrange();
     this.#own.classList.toggle('blind', !own.isOn('video'));
     const poor = !this.#notice.hidden || [...people.keys()].some((jid) => media?.remote(jid)?.state !== 'connected');
     this.#locked.hidden = !this.call.locked;
     this.#link.classList.toggle('poor', poor);
     fill(this.#link, el('span', {class: 'label'}, t(poor ? 'join.link.poor' : 'join.link.good')));
+  }
+
+  #toggleView() {
+    this.#speakerView = this.#viewToggle.getAttribute('aria-pressed') !== 'true';
+    this.#arrange();
+  }
+
+  /** Returns the nickname of the participant who gets the large tile, if any. A shared screen takes precedence over the speaker. */
+  #featured() {
+    const sharing = [...this.call.people].filter(([, {shows}]) => shows === 'screen').map(([jid]) => nicknameOf(jid));
+    if (!sharing.includes(this.#presenter ?? '')) {
+      this.#presenter = sharing[0];
+      if (this.#presenter && !this.#speakerView) this.#speakerView = null; // A new presentation is shown large, also after a choice of the grid.
+    }
+    const wanted = this.#speakerView ?? (sharing.length > 0 || this.#tiles.size + 1 >= MIN_SPEAKER_VIEW_PARTICIPANTS);
+    this.#viewToggle.hidden = this.#tiles.size < 2;
+    this.#viewToggle.setAttribute('aria-pressed', String(wanted));
+    if (!wanted || this.#tiles.size < 2) return undefined;
+    const speaker = this.#speakers.speaker ?? '';
+    if (sharing.includes(speaker)) this.#presenter = speaker;
+    return this.#presenter ?? (this.#tiles.has(speaker) ? speaker : [...this.#tiles.keys()][0]);
+  }
+
+  /** Sizes the tiles, and tells the media module how large each video is shown. */
+  #arrange() {
+    const stage = {width: this.#stage.clientWidth - 1, height: this.#stage.clientHeight - 1}; // The client size is rounded up.
+    const featured = this.#featured(), others = this.#tiles.size, many = Boolean(featured) || others + 1 >= MIN_GRID_PARTICIPANTS;
+    const size = featured ? speakerTiles(stage, others, GAP_PIXELS) : {...gridTile(stage, many ? others + 1 : others, GAP_PIXELS), featuredHeight: 0};
+    this.#stage.classList.toggle('many', many);
+    this.#stage.classList.toggle('small', size.width < SMALL_TILE_PIXELS);
+    this.#stage.style.setProperty('--tile-width', `${size.width}px`);
+    this.#stage.style.setProperty('--tile-height', `${size.height}px`);
+    this.#stage.style.setProperty('--featured-height', `${size.featuredHeight}px`);
+    for (const jid of this.call.people.keys()) {
+      const isFeatured = nicknameOf(jid) === featured;
+      this.#tiles.get(nicknameOf(jid))?.tile.classList.toggle('featured', isFeatured);
+      const pixels = Math.max(1, isFeatured ? size.featuredHeight : size.height) * Math.min(devicePixelRatio, MAX_PIXEL_RATIO);
+      this.call.media?.displayed?.(jid, document.hidden ? 0 : Math.ceil(pixels));
+    }
   }
 
   /**
@@ -152,9 +210,13 @@ export class CallView {
   }
 
   #markSpeakers() {
+    let loudest = null, loudestLevel = SPEAKING_LEVEL;
     for (const [jid, {audible}] of this.call.people) {
-      this.#tiles.get(nicknameOf(jid))?.tile.classList.toggle('speaks', audible && (this.call.media?.remote(jid)?.loudness() ?? 0) > SPEAKING_LEVEL);
+      const level = audible ? this.call.media?.remote(jid)?.loudness() ?? 0 : 0;
+      this.#tiles.get(nicknameOf(jid))?.tile.classList.toggle('speaks', level > SPEAKING_LEVEL);
+      if (level > loudestLevel) [loudest, loudestLevel] = [nicknameOf(jid), level];
     }
+    if (this.#speakers.sample(loudest, SAMPLE_MILLIS)) this.#arrange();
   }
 
   close() {

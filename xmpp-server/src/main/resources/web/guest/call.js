@@ -59,9 +59,11 @@ export class Call extends EventTarget {
   #receipt = '';
   /** The join in flight, with the participants announced so far. @type {{named: Set<string>, finish: (failure?: Error) => void} | null} */
   #joining = null;
-  /** Since when other participants have been present, as long as none has ever been reached. */
+  /** Since when media has been expected, as long as neither a participant nor a media server has ever been reached. */
   #unreachedSince = 0;
   #reached = false;
+  /** Whether other participants were present at the first join. */
+  #foundOthers = false;
 
   /**
    * @param {import('./client.js').Client} client a client that has logged in
@@ -112,6 +114,7 @@ export class Call extends EventTarget {
   async enter() {
     await this.#recover(ENTER_LIMIT_MILLIS, true);
     if (this.#listeners.signal.aborted) return;
+    this.#foundOthers = this.people.size > 0;
     this.#timer = setInterval(() => this.#tick(), PING_MILLIS);
     checkRelays(this.network.iceServers ?? []).then((verdict) => {
       if (verdict && !this.#reached) this.#end(new JoinError(verdict.cause, verdict.code));
@@ -265,7 +268,9 @@ export class Call extends EventTarget {
 
   #tick() {
     if ([...this.people.values()].some(({here}) => !here)) this.#changed();
-    this.#unreachedSince = this.people.size && !this.#reached ? this.#unreachedSince || performance.now() : 0;
+    // A page that was alone at first cannot tell whose network is at fault, unless it has a media server to reach.
+    const expectsMedia = this.media?.reachesServer !== undefined || (this.#foundOthers && this.people.size > 0);
+    this.#unreachedSince = expectsMedia && !this.#reached ? this.#unreachedSince || performance.now() : 0;
     if (this.#unreachedSince && performance.now() - this.#unreachedSince > MEDIA_TIMEOUT_MILLIS) {
       this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
     }
@@ -285,6 +290,7 @@ export class Call extends EventTarget {
 
   /** Drops the participants who are gone. One whose media still arrives has only lost a server, and is kept. */
   #changed() {
+    this.#reached ||= this.media?.reachesServer ?? false;
     for (const [jid, {here, keepUntil}] of this.people) {
       this.#reached ||= this.#hasMedia(jid);
       if (!here && !this.#hasMedia(jid) && performance.now() >= keepUntil) this.#drop(jid);

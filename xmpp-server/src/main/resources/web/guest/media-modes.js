@@ -1,4 +1,5 @@
 // The interface between a call and the module that carries its media. The call bridge names the mode when a participant joins.
+import {JanusMedia} from './janus.js';
 import {MeshMedia} from './mesh.js';
 
 /**
@@ -22,9 +23,11 @@ import {MeshMedia} from './mesh.js';
  */
 /**
  * @typedef {object} CallMedia one stay in a call; it starts to connect when it is created
+ * @property {boolean} [reachesServer] whether the media server is connected; absent in a mode without one
  * @property {(jid: string) => RemoteMedia | null} remote
  * @property {(jid: string) => void} participantChanged a participant has joined, has rejoined or has changed its state
  * @property {(jid: string) => void} participantLeft
+ * @property {(jid: string, pixels: number) => void} [displayed] reports the height at which a video is shown; 0 if it is hidden
  * @property {(kind: string) => void} trackChanged the local `audio` or `video` track has changed
  * @property {() => void} resumed the XMPP session has moved to another node, so a relay may have failed too
  * @property {(iq: Element) => boolean} handleRequest answers a request from the call or a participant; false if it is unknown
@@ -33,4 +36,4 @@ import {MeshMedia} from './mesh.js';
  */
 
 /** @type {Record<string, (context: MediaContext) => CallMedia>} */
-export const MEDIA_MODES = {mesh: (context) => new MeshMedia(context)};
+export const MEDIA_MODES = {mesh: (context) => new MeshMedia(context), janus: (context) => new JanusMedia(context)};
